@@ -14,10 +14,10 @@ import (
 )
 
 var (
-	errFinished         = errors.New("closed after the last answer")
+	errFinished         = errors.New("closed after the last response")
 	errPeerClosed       = errors.New("closed by the peer")
-	errStalled          = errors.New("cut: sent part of a frame and stalled")
-	errResponsesNotRead = errors.New("cut: does not read its answers")
+	errStalled          = errors.New("closed: the client stalled in the middle of a request")
+	errResponsesNotRead = errors.New("closed: the client does not read its responses")
 )
 
 // A conn is the server side of a connection. Only one goroutine at a time reads from it; see readCalls.

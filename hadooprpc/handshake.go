@@ -27,7 +27,7 @@ const wrongPortHTTPResponse = "HTTP/1.1 404 Not Found\r\n" +
 	"It looks like you are making an HTTP request to a Hadoop IPC port. " +
 	"This is not the correct port for the web interface on this daemon.\r\n"
 
-var errPreamble = errors.New("bad preamble")
+var errPreamble = errors.New("invalid RPC connection header")
 
 // readPreamble reads the first seven bytes of a connection: "hrpc", the version, the service class and the
 // authentication protocol (Java's Server.Connection.readAndProcess). A valid preamble gets no response. An invalid one

@@ -101,7 +101,7 @@ func (u *unwrapper) release() {
 	u.frameMemory = lease{}
 }
 
-var errNotWrapped = errors.New("a frame came without the security layer that was agreed on")
+var errNotWrapped = errors.New("the client sent a request without the negotiated SASL protection")
 
 // Field numbers of RpcSaslProto.
 const (

@@ -45,7 +45,7 @@ func TestUnreadResponses(t *testing.T) {
 					}
 				}
 				cause := <-closed
-				if !strings.Contains(cause.Error(), "does not read its answers") {
+				if !strings.Contains(cause.Error(), "does not read its responses") {
 					t.Errorf("closed because: %v", cause)
 				}
 				if d := time.Since(began); d < tc.after || d > tc.after+5*time.Second {

@@ -40,7 +40,7 @@ func ParseVersion(text string) (Version, error) {
 	case m == nil || m[1] == "1":
 		return Version{}, errors.New("unknown release")
 	case m[1] != "2" && m[1] != "3":
-		return Version{}, errors.New("unknown release: this is the version of Hadoop, not that of a distribution")
+		return Version{}, errors.New("unknown release: expected the version of Hadoop, not that of a distribution")
 	}
 	v := Version{latest, latest, latest}
 	for i, part := range []string{m[1], m[2], strings.TrimPrefix(m[3], ".")} {

@@ -122,7 +122,9 @@ func startQueue(a Appender, stderr io.Writer) *queue {
 	if a.File.Path != "" {
 		w = &fileWriter{File: a.File}
 		plain := slog.New(newFormatHandler(a, stderr))
-		onError = func(err error) { plain.Error("the log file cannot be written: lines wait in memory", "error", err) }
+		onError = func(err error) {
+			plain.Error("the log file cannot be written: log lines are buffered in memory", "error", err)
+		}
 	}
 	return newQueue(w, onError, func(lines int) []byte {
 		var text bytes.Buffer

@@ -29,12 +29,12 @@ func ext4Risks(device string, read func(name string) string, sync func()) (risks
 	options := read("options") // unlike /proc/mounts, this includes defaults and options set in the superblock
 	has := func(option string) bool { return slices.Contains(strings.Fields(options), option) }
 	if has("nobarrier") {
-		risks = append(risks, "with nobarrier a sync does not flush the disk's cache: "+
+		risks = append(risks, "with nobarrier, fsync does not flush the disk's cache: "+
 			"remove that option, unless the cache survives a power cut")
 	}
 	if has("data=writeback") && (!has("dioread_nolock") || !has("delalloc")) {
 		risks = append(risks, "with data=writeback and nodioread_nolock or nodelalloc, "+
-			"a segment can show old disk contents after a power cut, "+
+			"a segment can contain stale disk data after a power cut, "+
 			"and the node then takes no part in its recovery: mount with data=ordered")
 	}
 	// The fast_commit flag is in the superblock, which only root can read. As a workaround, infer the flag from the
@@ -45,8 +45,8 @@ func ext4Risks(device string, read func(name string) string, sync func()) (risks
 		sync()
 	}
 	if fastCommits.MatchString(read("fc_info")) {
-		risks = append(risks, "with the feature fast_commit, e2fsck can discard the file system's journal at boot: unmount it, and run "+
-			"tune2fs -O ^fast_commit /dev/"+device)
+		risks = append(risks, "with the feature fast_commit, e2fsck can discard the file system's journal at boot: "+
+			"unmount the file system, and run tune2fs -O ^fast_commit /dev/"+device)
 	}
 	return risks
 }

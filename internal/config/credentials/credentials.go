@@ -129,7 +129,7 @@ func (env Environment) password() (password, from string, err error) {
 		return value, "taken from the environment variable " + PasswordVariable, nil
 	}
 	if env.PasswordFile == "" {
-		return defaultPassword, "the default, " + defaultPassword, nil
+		return defaultPassword, "the default, '" + defaultPassword + "'", nil
 	}
 	for _, path := range []string{filepath.Join(env.ConfDir, env.PasswordFile), env.PasswordFile} {
 		data, err := env.ReadFile(path)
@@ -140,5 +140,5 @@ func (env Environment) password() (password, from string, err error) {
 			return "", "", fmt.Errorf("its password file cannot be read: %w", err)
 		}
 	}
-	return defaultPassword, "the default, " + defaultPassword + ", since there is no file " + env.PasswordFile, nil
+	return defaultPassword, "the default, '" + defaultPassword + "', since there is no file " + env.PasswordFile, nil
 }

@@ -134,7 +134,7 @@ func (r *reader) services() []Service {
 	restrictedByKerberos := r.secure && nameNode != ""
 	if policyMissing && !restrictedByKerberos {
 		r.warn(authorizationEnabled.Key, "there is no "+r.policyFile()+" in the configuration directory: "+
-			"all users may connect whom no other security.* key excludes")
+			"all users may connect, unless a security.* key in the site files excludes them")
 	}
 	r.addWarnings(conf.warnings...)
 	policy := &reader{Configuration: conf}
@@ -164,8 +164,9 @@ func (r *reader) services() []Service {
 		// Hadoop 2.7 compares each user with the NameNode principal (SecurityUtil.getKerberosInfo) even without
 		// Kerberos. No user name can match a principal then, so it rejects every client.
 		err := unsupported.PrincipalWithoutKerberos.Errorf(
-			"with %s, 2.7 compares users with it, and without Kerberos no user has such a name", authorizationEnabled.Name)
-		r.rejectUnsupported(nameNodePrincipal.Name, err, "remove it from this node's files")
+			"with %s, Hadoop 2 accepts only this principal, so without Kerberos every client would be denied",
+			authorizationEnabled.Name)
+		r.rejectUnsupported(nameNodePrincipal.Name, err, "remove this key from this node's site files")
 	}
 	r.addErrors(policy.errs...)
 	return services

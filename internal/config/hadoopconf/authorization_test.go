@@ -32,7 +32,7 @@ func TestKey_Authorization(t *testing.T) {
 	read(t, r34, keyAuthorization, "true", principal, "nn/_HOST@X")
 	read(t, r27, principal, "nn/_HOST@X")
 	_, _, err := tryRead(t, r27, keyAuthorization, "true", principal, "nn/_HOST@X")
-	wantKeyError(t, err, principal, "nn/_HOST@X", "2.7 compares users with it", true)
+	wantKeyError(t, err, principal, "nn/_HOST@X", "Hadoop 2 accepts only this principal", true)
 }
 
 // TestKey_ServiceLists: a protocol without its own ACL or host list uses the default one
@@ -136,7 +136,7 @@ func TestKey_GroupCacheAndTimeout(t *testing.T) {
 	_, warnings, err := tryRead(t, r34, keyAuthorization, "true", cache, "0")
 	wantWarning(t, warnings, err, cache, "0", "must be at least 1: the default 300 applies")
 	_, warnings, err = tryRead(t, r34, keyAuthorization, "true", timeout, "soon")
-	wantWarning(t, warnings, err, timeout, "soon", "not a time")
+	wantWarning(t, warnings, err, timeout, "soon", "not a duration")
 }
 
 // TestKey_StaticGroups: static groups are split as in Java, without trimming (Groups.parseStaticMapping).

@@ -105,7 +105,7 @@ func (c *Configuration) Get(key string) (value string, ok bool, err error) {
 	value, err = c.substitute(p.Value)
 	if err != nil {
 		return "", true, &KeyError{Key: p.Key, Value: p.Value, Source: p.location(),
-			Reason: err.Error(), Remedy: "remove the loop between these variables"}
+			Reason: err.Error(), Remedy: "remove the circular reference between these variables"}
 	}
 	return value, true, nil
 }

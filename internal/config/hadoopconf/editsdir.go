@@ -157,13 +157,13 @@ func (r *reader) checkDirs(j *JournalNode) {
 		case err == nil:
 			r.warnSuspiciousDir(key, dir)
 		case checked && dir == startDir:
-			remedy := "set an absolute path, one directory"
+			remedy := "set an absolute path to a single directory"
 			if strings.Contains(dir, "${") {
 				remedy += "; an environment variable NAME is written ${env.NAME}"
 			}
 			r.rejectInvalid(name, dir, err.Error(), remedy, err)
 		default:
-			r.warn(key, err.Error()+"; calls for journals there will fail")
+			r.warn(key, err.Error()+"; requests for journals in this directory will fail")
 		}
 	}
 }
@@ -176,7 +176,7 @@ func (r *reader) warnSuspiciousDir(key Key, dir string) {
 		r.warn(key, "this key names one directory, not a list: the comma is a part of the directory's name")
 	}
 	if strings.Contains(dir, "${") {
-		r.warn(key, "the variable is unknown and becomes a part of the directory's name")
+		r.warn(key, "the variable is undefined, so ${...} becomes a part of the directory's name")
 	}
 	if strings.ContainsFunc(dir, isInvisible) {
 		r.warn(key, "an invisible character becomes a part of the directory's name")

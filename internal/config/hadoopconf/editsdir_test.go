@@ -33,7 +33,7 @@ func TestEditsDirWarnings(t *testing.T) {
 		{"of a nameservice", []string{key, "/data", key + ".ns1", "/tmp/ns1"}, key + ".ns1", []string{"edits below /tmp"}},
 		{"all nameservices have their own", []string{"dfs.nameservices", "ns1,ns2", key + ".ns1", "/1", key + ".ns2", "/2"}, "", nil},
 		{"one of two has", []string{"dfs.nameservices", "ns1,ns2", key + ".ns1", "/1"}, key, []string{"edits below /tmp"}},
-		{"an unknown variable", []string{key, "/data/${HOSTNAME}"}, key, []string{"the variable is unknown"}},
+		{"an unknown variable", []string{key, "/data/${HOSTNAME}"}, key, []string{"the variable is undefined"}},
 		{"copied from a web page", []string{key, "/data/jn\u00a0"}, key, []string{`'/data/jn\u00a0' (`, "an invisible character"}},
 	} {
 		dir := confDir(t, map[string]string{"hdfs-site.xml": site(c.kv...)})

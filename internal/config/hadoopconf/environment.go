@@ -30,7 +30,7 @@ func (c *Configuration) addEnvironment(file string) (found bool) {
 		}
 		origin := "environment variable " + name
 		if key == strings.ToUpper(key) {
-			c.warn(origin + " is ignored: write the key in the case that it has in " + file)
+			c.warn(origin + " is ignored: the key is case-sensitive, so write it exactly as in " + file)
 			continue
 		}
 		found = true

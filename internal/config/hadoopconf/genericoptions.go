@@ -45,7 +45,7 @@ func ParseGenericOptions(args []string) (o Options, rest []string, warnings []Wa
 		case "D":
 			key, text, ok := strings.Cut(value, "=")
 			if !ok {
-				warnings = append(warnings, Warning{Text: "-D " + value + ": no '=', ignored"})
+				warnings = append(warnings, Warning{Text: "-D " + value + " is ignored: expected KEY=VALUE"})
 				continue
 			}
 			o.Defines = append(o.Defines, KV{Key: key, Value: text})

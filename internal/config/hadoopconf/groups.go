@@ -51,11 +51,11 @@ var (
 		Name: "hadoop.security.groups.shell.command.timeout", Default: "0s", File: CoreDefault, In27: NotIn27,
 		ReadLater: true,
 		Doc:       "Timeout of the `id` command, such as `10s`. 0: five minutes.",
-	}, value.New(parseDuration, "set a time like 10s"))
+	}, value.New(parseDuration, "set a duration like 10s"))
 	staticGroups = newKey(groupKeys, Key{
 		Name: "hadoop.user.group.static.mapping.overrides", Default: "dr.who=;", File: CoreDefault,
 		Doc: "Static groups, which override lookups: `user=group1,group2;user2=`.",
-	}, value.New(parseStaticGroups, "set user=group1,group2 and separate users by ;"))
+	}, value.New(parseStaticGroups, "set user=group1,group2 and separate users with semicolons"))
 )
 
 const (
@@ -136,13 +136,13 @@ func (r *reader) compositeSources(combined bool, use groupACLs) (all []GroupSour
 	names := groupProviders.read(r)
 	if len(names) > maxProviders {
 		reason := fmt.Sprintf("more than %d providers are not supported", maxProviders)
-		r.reportUnresolvableGroups(use, groupProviders.Key, reason, "name fewer")
+		r.reportUnresolvableGroups(use, groupProviders.Key, reason, "list fewer providers")
 		return nil
 	}
 	for _, name := range names {
 		class := groupProvider.instantiate(name)
 		if class.read(r) == "" {
-			r.warn(groupProviders.Key, "the provider '"+name+"' is left out, as in Java: the key '"+class.Name+"' is not set")
+			r.warn(groupProviders.Key, "the provider '"+name+"' is skipped, as in Java: the key '"+class.Name+"' is not set")
 			continue
 		}
 		sources, usable := r.groupSource(class, r.forProvider(class.Name), use)
@@ -200,13 +200,13 @@ func (r *reader) groupSource(class typedKey[string], conf *Configuration, use gr
 // This is normally a warning, because missing groups can only deny access. If an ACL blocks a group, however, gojn
 // would admit users that Java rejects, so the problem is recorded as an error.
 func (r *reader) reportUnresolvableGroups(use groupACLs, key Key, reason, remedy string) {
-	remedy = "name users there in place of groups, or " + remedy
+	remedy = "list users instead of groups in the ACL, or " + remedy
 	if len(use.blockKeys) > 0 {
-		err := unsupported.BlockedGroups.Errorf("%s, and a group is named in %s", reason, strings.Join(use.blockKeys, ", "))
+		err := unsupported.BlockedGroups.Errorf("%s, so gojn cannot block the groups in %s", reason, strings.Join(use.blockKeys, ", "))
 		r.rejectUnsupported(key.Name, err, remedy)
 		return
 	}
-	r.warn(key, unsupported.GroupMapping.Sprintf("%s: a user whom only a group in %s would admit is refused; %s",
+	r.warn(key, unsupported.GroupMapping.Sprintf("%s: users who are authorized only through a group in %s are denied; %s",
 		reason, strings.Join(use.allowKeys, ", "), remedy))
 }
 
@@ -217,7 +217,7 @@ func parseDuration(s string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(strings.ToLower(value.Trim(s)))
 	if err != nil {
-		return 0, errors.New("not a time")
+		return 0, errors.New("not a duration")
 	}
 	return d, nil
 }

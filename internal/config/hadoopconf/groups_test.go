@@ -148,7 +148,7 @@ func TestKey_LDAPErrors(t *testing.T) {
 		_, _, err := tryRead(t, r34, kv...)
 		wantKeyError(t, err, keyLDAP+c[0], c[1], c[2], false)
 		j, warnings, err := tryRead(t, r34, append(kv, keyACL, "hdfs", "dfs.cluster.administrators", " hdfs", "hadoop.proxyuser.hive.groups", "users")...)
-		wantWarning(t, warnings, err, keyLDAP+c[0], c[1], "LDAP is not asked")
+		wantWarning(t, warnings, err, keyLDAP+c[0], c[1], "not looked up in LDAP")
 		if len(j.Authorization.Groups.Sources) > 0 {
 			t.Errorf("%s: LDAP is asked", c[0])
 		}
@@ -172,12 +172,12 @@ func TestKey_UnsupportedGroupMapping(t *testing.T) {
 	} {
 		kv := append(withLDAP("bind.user", "u"), keyMapping, hadoopClass+"RuleBasedLdapGroupsMapping", c.key, c.value)
 		j, warnings, err := tryRead(t, r34, kv...)
-		wantWarning(t, warnings, err, c.key, c.value, "only a group in "+keyACL+" would admit is refused")
+		wantWarning(t, warnings, err, c.key, c.value, "only through a group in "+keyACL+" are denied")
 		if got := len(j.Authorization.Groups.Sources); got != c.sources {
 			t.Errorf("%s: %d sources", c.value, got)
 		}
 		_, _, err = tryRead(t, r34, append(kv, keyACL+".blocked", " banned")...)
-		wantKeyError(t, err, c.key, c.value, "a group is named in "+keyACL+".blocked;", true)
+		wantKeyError(t, err, c.key, c.value, "cannot block the groups in "+keyACL+".blocked;", true)
 		if _, warnings, err := tryRead(t, r34, append(kv, keyACL, "hdfs")...); err != nil || len(warningsFor(warnings, c.key)) > 0 {
 			t.Errorf("%s, and no list names a group: %v, %v", c.value, warnings, err)
 		}

@@ -119,7 +119,7 @@ func (r *reader) headers() []Header {
 	var all []Header
 	httpHeader.forEachMatch(r, func(name string, key typedKey[string]) {
 		if !headerName.MatchString(name) {
-			r.warn(key.Key, "ignored: the name of a header may have letters, '-' and '_'")
+			r.warn(key.Key, "ignored: a header name may contain only letters, '-' and '_'")
 			return
 		}
 		// Like Jetty, replace characters that could terminate the header line with spaces.

@@ -124,7 +124,7 @@ func (r *reader) httpsServer(policy HTTPPolicy) HTTPSServer {
 		if r.options.ConfDir == "" {
 			reason = "there is no such file: no configuration directory is given"
 		}
-		const remedy = "put it into the configuration directory and set its name without a path"
+		const remedy = "put the file in the configuration directory, and set this key to its name without a path"
 		r.rejectInvalid(serverResource.Name, serverResource.read(r), reason, remedy, nil)
 		return s
 	}
@@ -191,7 +191,7 @@ func parseProtocols(text string) (tlsVersions, error) {
 	case has13:
 		return tlsVersions{tls.VersionTLS13, tls.VersionTLS13}, nil
 	}
-	return tlsVersions{}, unsupported.TLSVersions.Errorf("neither TLSv1.2 nor TLSv1.3, and others are not served")
+	return tlsVersions{}, unsupported.TLSVersions.Errorf("neither TLSv1.2 nor TLSv1.3 is listed, and gojn supports no other version")
 }
 
 // cipherSuites applies the lists of included and excluded cipher suites, like Jetty's SslContextFactory. It returns the
@@ -225,15 +225,15 @@ func (f *sslFile) cipherSuites(versions *tlsVersions) []uint16 {
 	if len(kept13) == 0 {
 		versions.max = min(versions.max, tls.VersionTLS12)
 	} else if len(excluded13) > 0 && versions.max >= tls.VersionTLS13 {
-		f.warn(key, "TLS 1.3 has all its cipher suites or is off: these are served too: "+strings.Join(excluded13, ", "))
+		f.warn(key, "TLS 1.3 cipher suites cannot be disabled individually, so these stay enabled: "+strings.Join(excluded13, ", "))
 	}
 	if len(suites12) == 0 {
 		versions.min = max(versions.min, tls.VersionTLS13)
 	}
 	if versions.min > versions.max {
 		value, _, _ := f.Trimmed(key.Name)
-		reason := unsupported.TLSVersions.Sprintf("leaves no cipher suite that is served with %s", tlsProtocols.Name)
-		const remedy = "keep some of TLS_ECDHE_.*_GCM_.*, TLS_ECDHE_.*_CHACHA20_.*, TLS_AES_.*"
+		reason := unsupported.TLSVersions.Sprintf("leaves no cipher suite that gojn supports for the TLS versions in %s", tlsProtocols.Name)
+		const remedy = "allow at least one of TLS_ECDHE_.*_GCM_.*, TLS_ECDHE_.*_CHACHA20_.*, TLS_AES_.*"
 		f.rejectInvalid(key.Name, value, reason, remedy, nil)
 	}
 	return suites12

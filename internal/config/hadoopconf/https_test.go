@@ -247,7 +247,7 @@ func TestKey_Ciphers(t *testing.T) {
 		_, _, err := tryReadHTTPSOnly(t, kv...)
 		words := "leaves no cipher suite"
 		if kv[1] == "TLS_[" {
-			words = "set names of cipher suites or patterns"
+			words = "set cipher suite names or patterns"
 		}
 		wantKeyError(t, err, kv[0], kv[1], words, false)
 	}

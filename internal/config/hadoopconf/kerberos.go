@@ -147,7 +147,7 @@ func (r *reader) security() Security {
 	}
 	if s.Keytab.Value == "" {
 		r.rejectInvalid(s.Keytab.Key, "", "Running in secure mode, but config doesn't have a keytab for key: "+s.Keytab.Key,
-			"name the file that has this node's key", nil)
+			"set it to the path of this node's keytab", nil)
 	}
 	if s.Principal.Value == "" {
 		r.rejectInvalid(s.Principal.Key, "", "this node has no principal", "set it, as in jn/_HOST@EXAMPLE.COM", nil)
@@ -178,7 +178,7 @@ func checkPrincipal(name string) error {
 	case m == nil:
 		return errors.New("not of the form service/host@REALM")
 	case m[1] != "_HOST" && strings.Contains(strings.ToUpper(name), "_HOST"):
-		return errors.New("only _HOST between / and @, in upper case and without other text, is replaced by the host name")
+		return errors.New("_HOST is replaced by the host name only if it is in upper case and stands alone between / and @")
 	}
 	return nil
 }

@@ -115,11 +115,11 @@ func TestKey_Security(t *testing.T) {
 			{keyPrincipal, "jn", "not of the form service/host@REALM"},
 			{keyPrincipal, "jn/_HOST @X", "not of the form"},
 			{keyPrincipal, "jn/a/b@X", "not of the form"},
-			{keyPrincipal, "_HOST/jn@X", "only _HOST between / and @"},
-			{keyPrincipal, "jn/_HOST.example.com@X", "only _HOST between / and @"},
-			{keyPrincipal, "jn/_host@X", "only _HOST between / and @"},
+			{keyPrincipal, "_HOST/jn@X", "stands alone between / and @"},
+			{keyPrincipal, "jn/_HOST.example.com@X", "stands alone between / and @"},
+			{keyPrincipal, "jn/_host@X", "stands alone between / and @"},
 			{keyNameNode, "nn/_HOST", "the realm is missing"},
-			{"hadoop.rpc.protection", "privacy,auth-conf", "not a list of levels of protection"},
+			{"hadoop.rpc.protection", "privacy,auth-conf", "not a list of protection levels"},
 			{"hadoop.rpc.protection", "integrity,,privacy", "not a list"},
 			{"hadoop.rpc.protection", " , ", "not a list"},
 			{"hadoop.rpc.protection", "", "not a list"},
@@ -185,6 +185,6 @@ func TestKey_SaslResolver(t *testing.T) {
 		_, _, err := tryRead(t, r, kerberos(class, byPort, ports, "8485;8020")...)
 		wantKeyError(t, err, ports, "8485;8020", "is not a port", false)
 		_, _, err = tryRead(t, r, kerberos(class, byPort, ports, "8485", own, "none")...)
-		wantKeyError(t, err, own, "none", "not a list of levels", false)
+		wantKeyError(t, err, own, "none", "not a list of protection levels", false)
 	}
 }

@@ -207,7 +207,7 @@ func (r *reader) ldap(conf *Configuration, use groupACLs, ruleBased bool) *LDAP 
 		// If groups are needed only for administrators and proxy users, the node can still serve its NameNodes, so
 		// downgrade the error to a warning.
 		if bad, ok := errors.AsType[*KeyError](err); ok && !use.hasProtocolACL {
-			text := bad.Reason + ": LDAP is not asked; " + bad.Remedy
+			text := bad.Reason + ": groups are not looked up in LDAP; " + bad.Remedy
 			r.addWarnings(Warning{Key: bad.Key, Value: bad.Value, Source: bad.Source, Text: text})
 		} else {
 			r.addErrors(err)
@@ -256,11 +256,11 @@ func (l *ldapReader) directory(ruleBased bool) *LDAP {
 	if ruleBased {
 		d.Conversion = Conversion(strings.ToLower(ldapConversion.read(r)))
 		if !slices.Contains([]Conversion{NoConversion, ToUpper, ToLower}, d.Conversion) {
-			l.markUnusable(ldapConversion.Key, "there is no such rule", "set none, to_upper or to_lower")
+			l.markUnusable(ldapConversion.Key, "unknown conversion rule", "set none, to_upper or to_lower")
 		}
 	}
 	if class := ldapFactory.read(r); class != ldapFactory.Default {
-		l.markUnusable(ldapFactory.Key, "Java classes are not run", "remove this key")
+		l.markUnusable(ldapFactory.Key, "gojn cannot load a custom Java class", "remove this key")
 	}
 	return d
 }
@@ -295,7 +295,7 @@ func (l *ldapReader) servers(ssl bool) (servers []LDAPServer) {
 		servers = append(servers, server)
 	}
 	if len(unusable) > 0 {
-		reason := strings.Join(unusable, ", ") + " is no URL of LDAP that names a host"
+		reason := strings.Join(unusable, ", ") + " is not an LDAP URL with a host name"
 		l.reportUnresolvableGroups(l.acls, ldapURL.Key, reason, remedy)
 	}
 	if len(servers) == 0 {
@@ -401,8 +401,8 @@ func (l *ldapReader) password(alias string, key, file typedKey[string]) string {
 		}
 		password, _, err := l.providerPassword(name)
 		if err != nil {
-			l.reportUnresolvableGroups(l.acls, providerPath.Key, err.Error()+"; LDAP may need a password from it",
-				"put LDAP's passwords into a provider that can be used")
+			l.reportUnresolvableGroups(l.acls, providerPath.Key, err.Error()+"; this provider may hold an LDAP password",
+				"store the LDAP passwords in a readable, local JCEKS provider")
 			break
 		}
 		if password != "" {
@@ -418,7 +418,7 @@ func (l *ldapReader) password(alias string, key, file typedKey[string]) string {
 	}
 	data, err := l.options.ReadFile(path)
 	if err != nil {
-		l.rejectInvalid(file.Name, path, "Could not read password file: "+err.Error(), "let the node's user read it", err)
+		l.rejectInvalid(file.Name, path, "Could not read password file: "+err.Error(), "check that the file exists and that the JournalNode user can read it", err)
 	}
 	return value.Trim(string(data))
 }

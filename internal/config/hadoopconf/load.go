@@ -224,7 +224,7 @@ func (c *Configuration) addProperty(p sitexml.Property, source string) {
 	}
 	if p.HasValue && c.finals[key] {
 		if old, set := c.props[key]; set && old.Value != p.Value {
-			w := Warning{Key: key, Value: p.Value, Source: p.Origin, Text: "ignored: an earlier value is final"}
+			w := Warning{Key: key, Value: p.Value, Source: p.Origin, Text: "ignored: an earlier definition of this key is marked final"}
 			c.warnings = append(c.warnings, w)
 		}
 	} else if p.HasValue {
@@ -240,7 +240,7 @@ func (c *Configuration) define(kv KV) {
 	key := value.Trim(kv.Key)
 	source := cmp.Or(kv.Source, "from command line")
 	if key == "" {
-		c.warn(fmt.Sprintf("-D %s=%s: no key, ignored", kv.Key, kv.Value))
+		c.warn(fmt.Sprintf("-D %s=%s is ignored: the key is empty", kv.Key, kv.Value))
 		return
 	}
 	if name := currentName(key); name != key {

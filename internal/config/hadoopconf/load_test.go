@@ -79,7 +79,7 @@ func TestSourcePrecedence(t *testing.T) {
 			t.Errorf("%s: %s", key, diff)
 		}
 	}
-	if w := warningsFor(c.Warnings(), "d"); len(w) != 1 || !strings.Contains(w[0].String(), "an earlier value is final") {
+	if w := warningsFor(c.Warnings(), "d"); len(w) != 1 || !strings.Contains(w[0].String(), "an earlier definition of this key is marked final") {
 		t.Errorf("override of a final value: %v", w)
 	}
 	if v, _, err := c.Get("io.file.buffer.size"); v != "1" || err != nil {

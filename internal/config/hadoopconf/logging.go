@@ -29,7 +29,7 @@ var (
 		Name: "hadoop.root.logger", Default: "INFO,console", ReadLater: true,
 		Doc: "Log level and appender. `console`: standard error. `RFA`: a file that is rotated by size. `DRFA`: a " +
 			"file that is rotated daily.",
-	}, value.New(parseRootLogger, "set a level and console, RFA or DRFA, as in INFO,RFA"))
+	}, value.New(parseRootLogger, "set a level and an appender (console, RFA or DRFA), as in INFO,RFA"))
 	logDir = newKey(logKeys, Key{
 		Name: "hadoop.log.dir",
 		Doc:  "Directory of the log file. The default is `HADOOP_LOG_DIR`, or else `HADOOP_HOME`/logs.",
@@ -151,7 +151,7 @@ func parseRootLogger(s string) (l levelAndAppender, err error) {
 	}
 	known := slices.IndexFunc(parts, func(p string) bool { return p == console || p == rollingFile || p == dailyFile })
 	if known < 1 {
-		return l, value.DefaultError("no known appender")
+		return l, value.DefaultError("no supported appender is listed")
 	}
 	l.appender = parts[known]
 	return l, nil

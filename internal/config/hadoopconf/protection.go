@@ -16,7 +16,7 @@ const (
 	portResolver    = "org.apache.hadoop.security.IngressPortBasedResolver"
 )
 
-var protectionLevels = value.New(parseProtection, "set authentication, integrity or privacy, or several with commas")
+var protectionLevels = value.New(parseProtection, "set authentication, integrity or privacy, or several separated by commas")
 
 // protectionStrength returns the rank of a SASL protection level, where higher is stronger, or -1 if the level is
 // unknown.
@@ -29,7 +29,7 @@ func protectionStrength(level string) int {
 func parseProtection(text string) ([]string, error) {
 	levels := value.ParseStrings(strings.ToLower(text))
 	if len(levels) == 0 || slices.ContainsFunc(levels, func(level string) bool { return protectionStrength(level) < 0 }) {
-		return nil, errors.New("not a list of levels of protection")
+		return nil, errors.New("not a list of protection levels")
 	}
 	return levels, nil
 }
@@ -50,8 +50,8 @@ func (r *reader) protection() (accepted, offered []string) {
 		}
 	}
 	if !slices.ContainsFunc(offered, func(level string) bool { return slices.Contains(accepted, level) }) {
-		r.warn(key.Key, "less than "+rpcProtection.Name+" allows: "+
-			"nodes and commands with these files cannot call this node, as in Java; add a level of that key")
+		r.warn(key.Key, "weaker than "+rpcProtection.Name+" allows: "+
+			"JournalNodes and commands with this configuration cannot call this node, as in Java; add one of that key's levels")
 	}
 	return accepted, offered
 }
@@ -67,13 +67,13 @@ func (r *reader) rpcPortProtectionKey() typedKey[[]string] {
 		for _, text := range value.ParseStrings(ports) {
 			switch port, err := strconv.Atoi(text); {
 			case err != nil && text != "":
-				r.rejectInvalid(resolverPorts.Name, ports, "'"+text+"' is not a port", "set numbers, separated by commas", err)
+				r.rejectInvalid(resolverPorts.Name, ports, "'"+text+"' is not a port", "set port numbers, separated by commas", err)
 			case err == nil && port != 0 && port == rpcAddress.read(r).Port:
 				key = portProtection.instantiate(text)
 			}
 		}
 	default:
-		err := unsupported.SASLResolver.Errorf("a class that chooses the protection of each client is not supported")
+		err := unsupported.SASLResolver.Errorf("this SASL properties resolver is not supported")
 		remedy := "remove the key so that " + rpcProtection.Name + " applies to all clients, or set " + portResolver
 		r.rejectUnsupported(saslResolver.Name, err, remedy)
 	}

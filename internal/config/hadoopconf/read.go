@@ -147,7 +147,7 @@ func (r *reader) addWarnings(warnings ...Warning) {
 // warnDefault records a warning that explains why the value of k is ignored and names the default, if any, that applies
 // instead.
 func (r *reader) warnDefault(k Key, reason, remedy string) {
-	instead := "it is ignored"
+	instead := "the value is ignored"
 	if def := k.DefaultOf(r.release); def != "" {
 		instead = fmt.Sprintf("the default %s applies", def)
 	}

@@ -28,7 +28,7 @@ func (s *passwordReader) providerPassword(name string) (password string, found b
 		}
 		if missing := s.providers.Missing(); len(missing) > 0 {
 			s.warn(providerPath.Key,
-				"there is no file "+strings.Join(missing, ", ")+": as in Java it counts as a provider without passwords")
+				"there is no file "+strings.Join(missing, ", ")+": as in Java, it is treated as an empty credential provider")
 		}
 	}
 	return s.providers.Password(name)

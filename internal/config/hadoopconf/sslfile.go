@@ -101,7 +101,7 @@ var cipherPatterns = value.New(func(s string) (*regexp.Regexp, error) {
 		return nil, nil
 	}
 	return regexp.Compile("^(?:" + strings.Join(entries, "|") + ")$")
-}, "set names of cipher suites or patterns, with commas")
+}, "set cipher suite names or patterns, separated by commas")
 
 // A KeyStore holds the location and passwords of a Java keystore or truststore, or the location of an equivalent PEM
 // file.
@@ -182,7 +182,7 @@ func (f *sslFile) store(store string) KeyStore {
 	if hasKey {
 		s.KeyPassword = f.password(storeKeyPassword.instantiate(store))
 		if key := storeKeyLocation.instantiate(store); key.read(&f.reader) != "" {
-			f.warn(key.Key, "ignored: only a store of type pem has its key in another file")
+			f.warn(key.Key, "ignored: a separate key file applies only to a keystore of type pem")
 		}
 	}
 	return s
@@ -203,9 +203,9 @@ func (f *sslFile) checkKeyStore(s KeyStore, why string) {
 			return
 		}
 		absent = strings.TrimSuffix(s.Key, "location") + "password"
-		remedy = "set it, or the store's type to pem if it is a PEM file"
+		remedy = "set the password, or set the keystore's type to pem if it is a PEM file"
 		if len(providerPath.read(&f.reader)) > 0 || !clearTextFallback.read(&f.reader) {
-			remedy = "no credential provider has it; hadoop credential create " + absent + " -provider PROVIDER puts it there"
+			remedy = "no credential provider has this password; add it with: hadoop credential create " + absent + " -provider PROVIDER"
 		}
 	}
 	f.addErrors(&KeyError{Key: absent, Source: f.name, Reason: fmt.Sprintf("Property %s not specified", absent), Remedy: remedy})
@@ -232,11 +232,11 @@ func (f *sslFile) password(key typedKey[string]) string {
 
 func (f *sslFile) rejectProvider(err error) {
 	if unsupportedErr, ok := errors.AsType[*unsupported.Error](err); ok {
-		remedy := "remove it from the list, and put its passwords into one that is supported or into " + f.name
+		remedy := "remove this provider from the list, and put its passwords into a supported provider or into " + f.name
 		f.rejectUnsupported(providerPath.Name, unsupportedErr.Feature.Errorf("%w", err), remedy)
 		return
 	}
 	value, _, _ := f.Trimmed(providerPath.Name)
-	remedy := "check the file and its password, " + credentials.PasswordVariable + " or " + providerPasswordFile.Name
+	remedy := "check the file and its password, which comes from " + credentials.PasswordVariable + " or " + providerPasswordFile.Name
 	f.rejectInvalid(providerPath.Name, value, err.Error(), remedy, err)
 }

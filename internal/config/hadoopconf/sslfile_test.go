@@ -58,9 +58,9 @@ func TestKey_CredentialProvider(t *testing.T) {
 		"another kind":   {[]string{providerPath, own + ",user:///"}, providerPath, own + ",user:///", "user:///: its scheme is not supported", true},
 		"in HDFS":        {[]string{providerPath, "jceks://hdfs@nn1:8020/x"}, providerPath, "jceks://hdfs@nn1:8020/x", "non-local stores are not supported", true},
 		"wrong password": {[]string{providerPath, other}, providerPath, other, "wrong password", false},
-		"nobody has it": {[]string{providerPath, gone}, "ssl.server.keystore.password", "", "no credential provider has it; hadoop credential create " +
+		"nobody has it": {[]string{providerPath, gone}, "ssl.server.keystore.password", "", "no credential provider has this password; add it with: hadoop credential create " +
 			"ssl.server.keystore.password", false},
-		"not in clear text": {[]string{clearText, "false", "ssl.server.keystore.password", "clear"}, "ssl.server.keystore.password", "", "no credential provider has it", false},
+		"not in clear text": {[]string{clearText, "false", "ssl.server.keystore.password", "clear"}, "ssl.server.keystore.password", "", "no credential provider has this password", false},
 	} {
 		_, _, err := readProviders(t, "", c.keys...)
 		wantKeyError(t, err, c.key, c.value, c.words, c.refused)

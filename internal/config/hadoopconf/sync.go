@@ -189,7 +189,7 @@ func (r *reader) sharedEdits(nameservices []string) SharedEdits {
 	}
 	if s.ResolveNames && s.Resolver != DNSResolver {
 		r.warn(resolver.Key, unsupported.NameResolver.Sprintf(
-			"this class is not supported: the other nodes of this node's journals are unknown; remove the key"))
+			"this class is not supported: this node cannot find the other JournalNodes; remove the key"))
 	}
 	return s
 }

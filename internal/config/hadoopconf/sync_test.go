@@ -50,7 +50,7 @@ func TestKey_EditCacheSizeBytes(t *testing.T) {
 	}
 	for value, reason := range map[string]string{"1g": "not a whole number", "0": "must be at least 1"} {
 		j, warnings, err := tryRead(t, r34, tailEdits, "true", cacheBytes, value)
-		wantWarning(t, warnings, err, cacheBytes, value, reason+": it is ignored")
+		wantWarning(t, warnings, err, cacheBytes, value, reason+": the value is ignored")
 		if got := j.Cache.MaxBytes(1000); got != 500 {
 			t.Errorf("%s: %d, want what the fraction gives", value, got)
 		}

@@ -196,7 +196,7 @@ func (r *reader) webHandler() string {
 	case multiHandler:
 		return r.handlerOfNegotiate()
 	}
-	return r.substituteHandler(httpAuthType.Key, "other ways to authenticate are not supported", "set simple or kerberos")
+	return r.substituteHandler(httpAuthType.Key, "this authentication type is not supported", "set simple or kerberos")
 }
 
 // handlerOfNegotiate returns the handler that a multi-scheme configuration assigns to Negotiate, the only scheme that
@@ -207,10 +207,10 @@ func (r *reader) handlerOfNegotiate() string {
 	handler := r.handlerOf(negotiateHandler)
 	switch {
 	case len(others) == len(schemes):
-		return r.substituteHandler(httpAuthSchemes.Key, "of the schemes of multi-scheme only Negotiate is supported",
+		return r.substituteHandler(httpAuthSchemes.Key, "with multi-scheme, only Negotiate is supported",
 			"add Negotiate, and set "+negotiateHandler.Name+" to kerberos")
 	case handler != kerberosHandler && handler != knoxHandler:
-		return r.substituteHandler(negotiateHandler.Key, "for Negotiate only the handler of Kerberos is supported", "set kerberos")
+		return r.substituteHandler(negotiateHandler.Key, "only the Kerberos handler is supported for Negotiate", "set kerberos")
 	case len(others) > 0:
 		r.warn(httpAuthSchemes.Key, unsupported.HTTPSchemes.Sprintf(
 			"only Negotiate is offered: clients that use %s need a Kerberos ticket", strings.Join(others, " or ")))
@@ -223,7 +223,7 @@ func (r *reader) handlerOfNegotiate() string {
 // releases, an unsupported handler is an error.
 func (r *reader) substituteHandler(k Key, reason, remedy string) string {
 	if !compat.CommonAuthFilter.In(r.release) {
-		r.warn(k, unsupported.HTTPSchemes.Sprintf("%s: all pages need a Kerberos ticket", reason))
+		r.warn(k, unsupported.HTTPSchemes.Sprintf("%s: HTTP clients need a Kerberos ticket", reason))
 		return kerberosHandler
 	}
 	r.rejectUnsupported(k.Name, unsupported.HTTPHandler.Errorf("%s", reason), remedy)
@@ -249,7 +249,7 @@ func (r *reader) checkHTTPPrincipal(s Setting, needed bool) Setting {
 	}
 	err := checkPrincipal(withPlaceholderRealm(s.Value))
 	if err == nil && !strings.HasPrefix(s.Value, "HTTP/") {
-		err = errors.New("clients only ask for tickets for HTTP/host")
+		err = errors.New("the principal must begin with HTTP/, because clients request tickets for HTTP/host")
 	}
 	const remedy = "write it like HTTP/_HOST@EXAMPLE.COM"
 	switch {
@@ -275,7 +275,7 @@ func (r *reader) warnIgnoredHTTPRestrictions() {
 	}
 	if !anonymousAllowed.read(r) {
 		r.warn(anonymousAllowed.Key,
-			"ignored without Kerberos: HTTP requests without user.name are served, except for the administrators' pages")
+			"ignored without Kerberos: HTTP requests without user.name are served, except at the admin-only endpoints")
 	}
 	if requiresAdmin.read(r) && !r.adminsOnly() {
 		r.warn(requiresAdmin.Key, "ignored without "+authorizationEnabled.Name+": /jmx, /conf and /stacks are open to all")

@@ -67,7 +67,7 @@ func TestKey_WebSecurity(t *testing.T) {
 		{r34, keyHTTPAuth + "type", "ldap", "not supported", true},
 		{r34, ticket, "maybe", "set auto, true or false", false},
 		{r34, keyHTTPAuth + "token.validity", "1h", "not a whole number", false},
-		{r27, keySpnego, "jn/_HOST@X", "clients only ask for tickets for HTTP/host", false},
+		{r27, keySpnego, "jn/_HOST@X", "clients request tickets for HTTP/host", false},
 		{r27, webPrincipal, "HTTP/_HOST@", "the realm is missing", false},
 	} {
 		_, _, err := tryRead(t, c.release, kerberos(c.key, c.value)...)
@@ -79,7 +79,7 @@ func TestKey_WebSecurity(t *testing.T) {
 		wantKeyError(t, err, webPrincipal, "HTTP/_HOST@", "the realm is missing", false)
 	}
 	j, warnings, err := tryRead(t, r34, kerberos(webPrincipal, "HTTP/_HOST@")...)
-	wantWarning(t, warnings, err, webPrincipal, "HTTP/_HOST@", "the realm is missing: it is ignored")
+	wantWarning(t, warnings, err, webPrincipal, "HTTP/_HOST@", "the realm is missing: the value is ignored")
 	if j.Security.Web.Principal.Value != "" {
 		t.Errorf("the principal is %+v", j.Security.Web.Principal)
 	}

@@ -43,13 +43,13 @@ func (r *reader) webWithoutKerberos() (w WebAuthentication) {
 			w.TrustUserName = true
 			w.StaticUser = ""
 		default:
-			reason := filter + " is not run, so no client is an administrator"
-			r.warnNoAdministrator(Key{Name: filterInitializers}, reason, "remove it")
+			reason := filter + " is not supported, so no client is an administrator"
+			r.warnNoAdministrator(Key{Name: filterInitializers}, reason, "remove this filter from the list")
 			return WebAuthentication{}
 		}
 	}
 	if !w.TrustUserName {
-		const reason = "user.name is not read, so no client is an administrator unless the static user is one"
+		const reason = "user.name in the URL is ignored, so no client is an administrator unless the static user is one"
 		r.warnNoAdministrator(requiresAdmin.Key, reason, "add "+authenticationFilter+" to "+filterInitializers)
 		return w
 	}
@@ -75,6 +75,6 @@ func (r *reader) staticUser() string {
 // which the journalnode commands read, is restricted to administrators.
 func (r *reader) warnNoAdministrator(k Key, reason, remedy string) {
 	if r.adminsOnly() {
-		r.warn(k, reason+": journalnode status and other commands need one to read /jmx; "+remedy)
+		r.warn(k, reason+": journalnode status and other commands need administrator access to read /jmx; "+remedy)
 	}
 }

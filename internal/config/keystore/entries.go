@@ -87,12 +87,12 @@ func readEntries(data []byte) ([]entry, error) {
 				return nil, err
 			}
 		default:
-			return nil, fmt.Errorf("corrupt keystore: an entry of kind %d", tag)
+			return nil, fmt.Errorf("corrupt keystore: unknown entry type %d", tag)
 		}
 		entries = append(entries, e)
 	}
 	if r.truncated || len(r.rest) > 0 {
-		return nil, errors.New("corrupt keystore: its lengths do not add up")
+		return nil, errors.New("corrupt keystore: the file is truncated or has trailing data")
 	}
 	return entries, nil
 }

@@ -73,7 +73,7 @@ func unseal(sealed *javaObject, password string) ([]byte, error) {
 	case "java.security.KeyRep": // written by keytool -importpass
 		return key.bytes("encoded"), nil
 	}
-	return nil, fmt.Errorf("an object of class %q, which is not a secret key", key.class)
+	return nil, fmt.Errorf("the entry is an object of class %q, not a secret key", key.class)
 }
 
 // decryptJCEKS decrypts a secret or private key. The parameters argument holds the DER-encoded salt and iteration

@@ -55,7 +55,7 @@ func TestSecretRejectsCorruptEntry(t *testing.T) {
 		"a long array":       {"\x00\x00\x00\x10\x30\x0e", "\x7f\xff\xff\xff\x30\x0e", "not a Java object"},
 		"a handle too large": {"q\x00\x7e\x00\x05", "q\x00\x7e\x01\x05", "not a Java object"},
 		"many fields":        {"\x02\x00\x04[", "\x02\xff\xff[", "not a Java object"},
-		"an entry too many":  {"\x00\x00\x00\x02\x00\x00\x00\x01", "\x00\x00\x00\x02\x00\x00\x00\x02", "lengths do not add up"},
+		"an entry too many":  {"\x00\x00\x00\x02\x00\x00\x00\x01", "\x00\x00\x00\x02\x00\x00\x00\x02", "truncated or has trailing data"},
 	} {
 		if bytes.Count(good, []byte(c.old)) == 0 {
 			t.Errorf("%s: nothing to change", name)

@@ -28,18 +28,18 @@ const MaxSize = 16 << 20
 var ErrPassword = errors.New("wrong password")
 
 // ErrNoKey is returned by ReadKeys if the store contains no private key.
-var ErrNoKey = errors.New("there is no private key in it")
+var ErrNoKey = errors.New("the keystore contains no private key")
 
 // A TypeError reports an unsupported keystore type.
 type TypeError struct{ Type string }
 
 func (e *TypeError) Error() string {
-	return fmt.Sprintf("keystores of type '%s' are not read; use jks, jceks, pkcs12 or pem", e.Type)
+	return fmt.Sprintf("keystores of type '%s' are not supported; use jks, jceks, pkcs12 or pem", e.Type)
 }
 
 // Remedy returns instructions for converting the named keystore file to PKCS12.
 func (e *TypeError) Remedy(file string) string {
-	const convert = "convert it and set the type pkcs12"
+	const convert = "convert the keystore and set its type to pkcs12"
 	if !strings.EqualFold(e.Type, "bcfks") {
 		return convert
 	}
@@ -98,7 +98,7 @@ func ReadTrusted(data []byte, password string) (list []*x509.Certificate, parseE
 		return list, err
 	})
 	if err == nil && len(list) == 0 {
-		err = errors.New("there is no trusted certificate in it")
+		err = errors.New("the truststore contains no trusted certificate")
 		if len(parseErrs) > 0 {
 			err = fmt.Errorf("%w that can be read: %w", err, errors.Join(parseErrs...))
 		}
@@ -164,14 +164,14 @@ func IsPKCS12(data []byte) bool {
 func newTLSCertificate(key crypto.PrivateKey, chain []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return tls.Certificate{}, unsupported.KeyAlgorithm.Errorf("a key of type %T, which TLS does not use", key)
+		return tls.Certificate{}, unsupported.KeyAlgorithm.Errorf("a key of type %T cannot be used for TLS", key)
 	}
 	if len(chain) == 0 {
-		return tls.Certificate{}, errors.New("a key without a certificate")
+		return tls.Certificate{}, errors.New("the private key has no certificate")
 	}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
 	if !ok || !public.Equal(chain[0].PublicKey) {
-		return tls.Certificate{}, errors.New("a certificate of another key")
+		return tls.Certificate{}, errors.New("the certificate does not match the private key")
 	}
 	c := tls.Certificate{PrivateKey: key, Leaf: chain[0]}
 	for _, cert := range chain {
@@ -213,7 +213,7 @@ func detectFormat(data []byte) (what, kind string) {
 	}
 	switch {
 	case len(data) == 0:
-		return "an empty file", ""
+		return "empty", ""
 	case magic == jksMagic:
 		return "a JKS keystore", "jks"
 	case magic == jceksMagic:
@@ -221,10 +221,10 @@ func detectFormat(data []byte) (what, kind string) {
 	case bytes.Contains(data, []byte(pemBegin)):
 		return "a PEM file", "pem"
 	case data[0] != asn1Sequence:
-		return "a file of an unknown format", ""
+		return "in an unknown format", ""
 	}
 	if _, err := x509.ParseCertificate(data); err == nil {
-		return "a certificate in DER", ""
+		return "a DER certificate", ""
 	}
 	return "a PKCS12 keystore", "pkcs12"
 }
@@ -235,5 +235,5 @@ func wrongTypeError(data []byte, want string) error {
 	if kind != "" {
 		kind = ": set its type to " + kind
 	}
-	return fmt.Errorf("it is %s, not %s%s", what, want, kind)
+	return fmt.Errorf("the file is %s, not %s%s", what, want, kind)
 }

@@ -63,7 +63,7 @@ func ReadPEMTrusted(data []byte) (list []*x509.Certificate, parseErrs []error, e
 		list = append(list, cert)
 	}
 	if len(list) == 0 {
-		noneErr := fmt.Errorf("it contains no readable certificate, only: %s", blockTypes(blocks))
+		noneErr := fmt.Errorf("the file contains no readable certificate, only: %s", blockTypes(blocks))
 		return nil, nil, errors.Join(append(parseErrs, noneErr)...)
 	}
 	return list, parseErrs, nil
@@ -81,7 +81,7 @@ func parsePEMPrivateKey(data []byte) (crypto.PrivateKey, error) {
 		}
 	}
 	if len(keys) != 1 {
-		return nil, fmt.Errorf("there must be one private key in it, and there are %d; it holds: %s", len(keys), blockTypes(blocks))
+		return nil, fmt.Errorf("expected one private key, but found %d; the file contains: %s", len(keys), blockTypes(blocks))
 	}
 	var key crypto.PrivateKey
 	switch b := keys[0]; {
@@ -95,7 +95,7 @@ func parsePEMPrivateKey(data []byte) (crypto.PrivateKey, error) {
 	case b.Type == "EC PRIVATE KEY":
 		key, err = redactKeyError(x509.ParseECPrivateKey(b.Bytes))
 	default:
-		return nil, fmt.Errorf("a key of the kind '%s', which TLS does not use", b.Type)
+		return nil, fmt.Errorf("a key of type '%s' cannot be used for TLS", b.Type)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the private key cannot be read: %w", err)

@@ -29,7 +29,7 @@ const (
 )
 
 // errCorruptPKCS12 deliberately gives no details, because ASN.1 errors can contain bytes of the file.
-var errCorruptPKCS12 = errors.New("a PKCS12 store that cannot be read: it is corrupt or truncated")
+var errCorruptPKCS12 = errors.New("the PKCS12 store is corrupt or truncated")
 
 type contentInfo struct {
 	Type    asn1.ObjectIdentifier
@@ -140,7 +140,7 @@ func (c contentInfo) bags(password string) (bags []bag, err error) {
 		}
 		plain, err = decryptPKCS12(sealed.Info.Algorithm, octetStringBytes(sealed.Info.Content), password)
 	default:
-		err = unsupported.StoreAlgorithm.Errorf("a PKCS12 store that is protected by a public key, which is not supported")
+		err = unsupported.StoreAlgorithm.Errorf("the PKCS12 store is protected by a public key, which is not supported")
 	}
 	if err != nil {
 		return nil, err
@@ -168,7 +168,7 @@ func newPKCS12Store(bags []bag) *pkcs12Store {
 			}
 			_ = unmarshalBER(b.Value.Bytes, &inner) // on error, DER stays empty and parseCertificate fails
 			if cert, err := parseCertificate(inner.DER); err != nil {
-				s.parseErrs = append(s.parseErrs, fmt.Errorf("a certificate: %w", err))
+				s.parseErrs = append(s.parseErrs, fmt.Errorf("invalid certificate: %w", err))
 			} else {
 				s.certificates = append(s.certificates, certBag{b, cert})
 			}
@@ -212,7 +212,7 @@ func (s *pkcs12Store) keyWithChain(b bag, password string) (tls.Certificate, err
 		}
 	}
 	if len(all) == 0 {
-		return tls.Certificate{}, errors.Join(append(s.parseErrs, errors.New("a key without a certificate"))...)
+		return tls.Certificate{}, errors.Join(append(s.parseErrs, errors.New("the private key has no certificate"))...)
 	}
 	leaf, err := certificateForKey(key, all)
 	if err != nil {

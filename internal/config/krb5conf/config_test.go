@@ -123,7 +123,7 @@ func TestParsingEdgeCases(t *testing.T) {
 func TestLoadErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"[libdefaults]\n\nsecret": "line 3: not of the form key = value",
-		"[secret":                 "line 1: a heading must be",
+		"[secret":                 "line 1: a section header must be",
 		"[realms]\nsecret = {":    "a brace is not closed",
 		"[realms]\n}":             "more braces are closed",
 		"include /not/there":      "line 1: open /not/there",
@@ -135,7 +135,7 @@ func TestLoadErrors(t *testing.T) {
 	}
 	dir := t.TempDir()
 	nodetest.WriteFile(t, dir+"/self", "includedir "+dir)
-	if _, err := krb5conf.Load(dir+"/self", krb5conf.Options{}); err == nil || !strings.Contains(err.Error(), "include each other") {
+	if _, err := krb5conf.Load(dir+"/self", krb5conf.Options{}); err == nil || !strings.Contains(err.Error(), "includes are nested") {
 		t.Errorf("a circle: %v", err)
 	}
 }

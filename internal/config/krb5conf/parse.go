@@ -81,7 +81,7 @@ type lineCollector struct {
 // them, as MIT Kerberos does.
 func (f *lineCollector) addFile(path string, depth int) error {
 	if depth > maxDepth {
-		return unsupported.FileSize.Errorf("%s: files include each other more than %d deep", path, maxDepth)
+		return unsupported.FileSize.Errorf("%s: includes are nested more than %d deep", path, maxDepth)
 	}
 	text, err := f.readFile(path)
 	if err != nil {
@@ -159,7 +159,7 @@ func normalizeLines(lines []line) ([]line, error) {
 		case '[':
 			name, ok := strings.CutSuffix(l.text[1:], "]")
 			if !ok || trim(name) == "" {
-				return nil, l.syntaxError("a heading must be a name in brackets")
+				return nil, l.syntaxError("a section header must be a name in brackets")
 			}
 			if len(out) > 0 {
 				out = append(out, line{"}", out[len(out)-1].position})

@@ -143,7 +143,7 @@ func (c *Config) realmByDNS() (realm string, failure error) {
 		for at := domain; at != ""; _, at, _ = strings.Cut(at, ".") {
 			records, err := c.resolver().LookupTXT(context.Background(), "_kerberos."+at+".")
 			if dns.Failed(err) {
-				failure = fmt.Errorf("it has no default_realm, and DNS does not answer: %w", err)
+				failure = fmt.Errorf("default_realm is not set, and the DNS lookup of the realm failed: %w", err)
 			}
 			if i := slices.IndexFunc(records, func(r string) bool { return strings.EqualFold(r, domain) }); i >= 0 {
 				return records[i], nil

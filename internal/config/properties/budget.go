@@ -23,7 +23,7 @@ func (b *budget) spend(text string, depth int) bool {
 	switch {
 	case b.err != nil:
 	case depth > maxDepth:
-		b.err = fmt.Errorf("variables or included files refer to each other in a circle, or more than %d deep", maxDepth)
+		b.err = fmt.Errorf("variables or included files have a circular reference, or are nested more than %d deep", maxDepth)
 	case b.spent > maxExpandedBytes:
 		b.err = fmt.Errorf("its values expand to more than %d MiB", maxExpandedBytes>>20)
 	}

@@ -30,7 +30,7 @@ func (p *parser) toUTF8(path string, raw []byte) ([]byte, error) {
 	table, err := htmlindex.Get(name)
 	if err != nil || table == encoding.Replacement {
 		return nil, &Error{File: path, Line: 1,
-			Err: unsupported.XMLForm.Errorf("unsupported encoding %s: save the file as UTF-8 and name that in its first line", name)}
+			Err: unsupported.XMLForm.Errorf("unsupported encoding %s: save the file as UTF-8 and set that encoding in its XML declaration", name)}
 	}
 	if table == unicode.UTF8 {
 		return raw, checkUTF8(path, raw)
@@ -41,7 +41,7 @@ func (p *parser) toUTF8(path string, raw []byte) ([]byte, error) {
 	}
 	if i := bytes.IndexRune(text, utf8.RuneError); i >= 0 {
 		p.Warn(fmt.Sprintf("configuration file %s, line %d: a byte that is not valid %s is read as '\uFFFD'; "+
-			"save the file as UTF-8 and name that in its first line", path, lineAt(text, i), name))
+			"save the file as UTF-8 and set that encoding in its XML declaration", path, lineAt(text, i), name))
 	}
 	return text, nil
 }

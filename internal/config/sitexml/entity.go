@@ -40,11 +40,11 @@ func (p *parser) expand(e entity, line int, use func(source) error) error {
 		}
 		path, err := p.entityPath(e)
 		if err != nil {
-			return fmt.Errorf("the entity in %s: %w", e.address, err)
+			return fmt.Errorf("cannot read the external entity %s: %w", e.address, err)
 		}
 		raw, err := p.readIncluded(path)
 		if err != nil {
-			return fmt.Errorf("the entity in %s: %w", e.address, err)
+			return fmt.Errorf("cannot read the external entity %s: %w", e.address, err)
 		}
 		s, err := p.decode(path, raw)
 		if err != nil {

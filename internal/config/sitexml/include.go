@@ -10,7 +10,7 @@ import (
 	"gojn/internal/base/unsupported"
 )
 
-var errNotLocal error = unsupported.RemoteFile.Errorf("only local files are included")
+var errNotLocal error = unsupported.RemoteFile.Errorf("only local files can be included")
 
 // include parses the file that an <include> element names. A relative path is looked up first in the configuration
 // directory and then next to the including file. If the file does not exist, the element must have a <fallback>. Unlike
@@ -18,7 +18,7 @@ var errNotLocal error = unsupported.RemoteFile.Errorf("only local files are incl
 func (p *parser) include(href string) error {
 	if u, err := url.Parse(href); err == nil && len(u.Scheme) > 1 {
 		if u.Scheme != "file" {
-			return fmt.Errorf("include of %s: %w", href, errNotLocal)
+			return fmt.Errorf("cannot include %s: %w", href, errNotLocal)
 		}
 		href = u.Path
 	}
@@ -35,7 +35,7 @@ func (p *parser) include(href string) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("include of %s: %w", href, err)
+			return fmt.Errorf("cannot include %s: %w", href, err)
 		}
 		included := &parser{Reader: p.Reader, path: path, used: p.used}
 		err = included.parse(raw)

@@ -28,7 +28,7 @@ func (u *usage) addBytes(n int) error {
 	u.bytes += n
 	if u.bytes > maxBytes {
 		return limitError(unsupported.FileSize.Sprintf(
-			"the site file and all that it includes have more than %d MiB together", maxBytes>>20))
+			"the site file and its includes total more than %d MiB", maxBytes>>20))
 	}
 	return nil
 }

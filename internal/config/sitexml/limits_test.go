@@ -79,11 +79,11 @@ func TestOnlyRegularLocalFiles(t *testing.T) {
 	for _, c := range []struct{ text, want, warning string }{
 		{include("pipe"), "pipe is not a regular file", ""},
 		{entity("pipe"), "pipe is not a regular file", ""},
-		{entity("nosuch.ent"), "site.xml, line 2: the entity in nosuch.ent", ""},
-		{entity("http://localhost/x.ent"), "only local files are included", ""},
-		{entity("file://h.invalid/x.ent"), "only local files are included", ""},
+		{entity("nosuch.ent"), "site.xml, line 2: cannot read the external entity nosuch.ent", ""},
+		{entity("http://localhost/x.ent"), "only local files can be included", ""},
+		{entity("file://h.invalid/x.ent"), "only local files can be included", ""},
 		{`<!DOCTYPE configuration SYSTEM "pipe"><configuration/>`, "", "pipe is not a regular file"},
-		{`<!DOCTYPE configuration SYSTEM "http://localhost/x.dtd"><configuration>&x;</configuration>`, "it may be declared in the DTD", "only local files"},
+		{`<!DOCTYPE configuration SYSTEM "http://localhost/x.dtd"><configuration>&x;</configuration>`, "the entity may be declared in the DTD", "only local files"},
 	} {
 		warnings, err := readSite(t, map[string]string{"site.xml": c.text})
 		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) ||

@@ -158,7 +158,7 @@ func (p *parser) errorAt(line int, err error) error {
 		line = syntax.Line
 		err = errors.New("not well-formed XML: " + syntax.Msg)
 		if p.dtdErr != nil && strings.Contains(syntax.Msg, "entity") {
-			err = fmt.Errorf("%w; it may be declared in %w", err, p.dtdErr)
+			err = fmt.Errorf("%w; the entity may be declared in %w", err, p.dtdErr)
 		}
 	}
 	return &Error{File: p.currentFile, Line: line, Err: err}

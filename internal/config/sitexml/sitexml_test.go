@@ -24,7 +24,7 @@ func TestMalformedFiles(t *testing.T) {
 		"entity":         {"<configuration>\n&x;</configuration>", "invalid character entity", 2},
 		"encoding":       {"<?xml version=\"1.0\" encoding=\"EBCDIC\"?><configuration/>", "unsupported encoding EBCDIC", 1},
 		"bad UTF-8":      {"<configuration>\xff</configuration>", "not valid UTF-8", 1},
-		"http include":   {include("http://h/x.xml"), "only local files are included", 2},
+		"http include":   {include("http://h/x.xml"), "only local files can be included", 2},
 		"include itself": {include("site.xml"), "does a file include itself?", 2},
 		"include a dir":  {include("."), "is a directory", 2},
 		"missing":        {include("nosuch.xml"), "Fetch fail on include for 'nosuch.xml'", 2},

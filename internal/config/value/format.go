@@ -27,7 +27,7 @@ var (
 	Boolean        = Format[bool]{parseBool, "set true or false"}
 	Integer        = Format[int]{ParseInt, "set a whole number"}
 	Milliseconds   = Format[time.Duration]{parseMilliseconds, "set a whole number"}
-	BytesPerSecond = Format[int64]{parseBandwidth, "set a number of bytes, if need be with k, m, g, t, p or e"}
+	BytesPerSecond = Format[int64]{parseBandwidth, "set a number of bytes, optionally with the suffix k, m, g, t, p or e"}
 	FileSize       = Format[int64]{parseFileSize, "set a size like 256MB"}
 	BindHost       = Format[string]{parseBindHost, "set a host name or an address without port"}
 )
@@ -78,7 +78,7 @@ func OneOf(words ...string) Format[string] {
 				return word, nil
 			}
 		}
-		return "", errors.New("unknown word")
+		return "", errors.New("unknown value")
 	}, remedy}
 }
 

@@ -65,7 +65,7 @@ func ParseLongBytes(s string) (int64, error) {
 		return 0, fmt.Errorf("%s does not fit in a Long", s)
 	}
 	if err != nil {
-		return 0, errors.New("not a whole number with at most one of k, m, g, t, p, e after it")
+		return 0, errors.New("not a whole number with an optional size suffix")
 	}
 	return n << shift, nil
 }

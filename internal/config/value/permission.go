@@ -16,7 +16,7 @@ var (
 // preceded by 0 or by 1 for the sticky bit. It also accepts symbolic clauses such as u=rwx,g=rx,o=, which are applied
 // to an initial mode of 0.
 func ParsePermission(s string) (fs.FileMode, error) {
-	bad := errors.New("not a permission: octal like 700 or symbolic like u=rwx,g=rx,o=")
+	bad := errors.New("not a permission: expected octal like 700 or symbolic like u=rwx,g=rx,o=")
 	if m := octalMode.FindStringSubmatch(s); m != nil {
 		mode := fs.FileMode(m[2][0]-'0')<<6 | fs.FileMode(m[3][0]-'0')<<3 | fs.FileMode(m[4][0]-'0')
 		if m[1] == "1" {

@@ -33,7 +33,7 @@ var agentArgument = regexp.MustCompile(`^(?:([\w.-]+|\[.+\]):)?(\d{1,5}):(.+)$`)
 func ParseAgent(argument string) (Agent, error) {
 	m := agentArgument.FindStringSubmatch(argument)
 	if m == nil {
-		return Agent{}, errors.New("write [HOST:]PORT:RULES, as in 9404:/etc/hadoop/journalnode.yaml")
+		return Agent{}, errors.New("expected [HOST:]PORT:RULES, as in 9404:/etc/hadoop/journalnode.yaml")
 	}
 	port, err := strconv.ParseUint(m[2], 10, 16)
 	if err != nil {

@@ -99,12 +99,13 @@ func (e *Exporter) reload() {
 	}
 	if err := e.load(); err != nil {
 		e.failedReloads++
-		e.log.LogCause(slog.LevelWarn, "reload", err.Error(), "the rules of the JMX exporter stay as they were", "error", err)
+		e.log.LogCause(slog.LevelWarn, "reload", err.Error(), "cannot reload the JMX exporter's rules: the old rules stay in use", "error", err)
 		return
 	}
 	e.reloads++
 	if !sameServerSection(e.initialRules, e.rules) {
-		e.log.Log(slog.LevelWarn, "server", "httpServer of the JMX exporter has changed: restart the node to apply it", "file", e.File)
+		e.log.Log(slog.LevelWarn, "server", "the JMX exporter's httpServer section has changed: restart the node to apply it",
+			"file", e.File)
 	}
 }
 
@@ -159,7 +160,7 @@ func (e *Exporter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	promhttp.HandlerFor(gather, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 }
 
-var errSlowRules = fmt.Errorf("the rules take more than %v", scrapeTimeout)
+var errSlowRules = fmt.Errorf("applying the rules timed out after %v", scrapeTimeout)
 
 func (e *Exporter) scrape(request context.Context) []*dto.MetricFamily {
 	ctx, cancel := context.WithTimeoutCause(request, scrapeTimeout, errSlowRules)
@@ -170,7 +171,7 @@ func (e *Exporter) scrape(request context.Context) []*dto.MetricFamily {
 	samples, err := e.rules.samples(ctx, beans)
 	failed := 0.0
 	if err != nil && request.Err() == nil {
-		e.log.Log(slog.LevelWarn, "scrape", "the JMX exporter leaves out metrics", "file", e.File, "error", err)
+		e.log.Log(slog.LevelWarn, "scrape", "the JMX exporter omitted some metrics from a scrape", "file", e.File, "error", err)
 	}
 	if err != nil {
 		failed = 1

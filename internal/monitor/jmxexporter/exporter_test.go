@@ -156,7 +156,7 @@ func TestInvalidRulesFiles(t *testing.T) {
 		"rules: [":                         "yaml",
 		"- a":                              "yaml",
 		"rules: [pattern: '(']":            "rule 1",
-		"rules: [{}, name: x]":             "rule 2: it has a name",
+		"rules: [{}, name: x]":             "rule 2: a rule with a name",
 		"rules: [value: 1]":                "needs a pattern",
 		"rules: [{pattern: a, help: b}]":   "needs a name",
 		"includeObjectNames: [a]":          "malformed",
@@ -166,7 +166,7 @@ func TestInvalidRulesFiles(t *testing.T) {
 		"httpServer: {authorization: 1}":                      "does not support httpServer.authorization",
 		"httpServer:\n  authentication:":                      "username is empty",
 		"httpServer: {authentication: {plugin: {class: x}}}":  "does not support httpServer.authentication.plugin",
-		"httpServer: {authentication: {basic: secret}}":       "needs basic",
+		"httpServer: {authentication: {basic: secret}}":       "needs a basic section",
 		basic("username: a"):                                  "password is empty",
 		basic("username: a, password: '${NOT_SET_ANYWHERE}'"): "password is empty",
 		basic("username: a, password: secret, algorithm: X"):  "algorithm X",
@@ -235,14 +235,14 @@ func TestReload(t *testing.T) {
 			t.Errorf("after %s:\n%s", c.rules, page)
 		}
 	}
-	if e.get("/", "", "").Code != 401 || len(e.lines.Matching("restart the node")) != 1 || len(e.lines.Matching("stay as they were")) != 1 {
+	if e.get("/", "", "").Code != 401 || len(e.lines.Matching("restart the node")) != 1 || len(e.lines.Matching("the old rules stay in use")) != 1 {
 		t.Error(e.lines.Text())
 	}
 }
 
 // TestRuleFails: if a rule fails, the response contains the samples produced so far and sets jmx_scrape_error.
 func TestRuleFails(t *testing.T) {
-	for rule, why := range map[string]string{`{pattern: RPC, name: $3}`: "rule 2: No group 3", `{pattern: '(.*.*)*(?=\1)\1[!?]'}`: "rule 2: its pattern takes too long"} {
+	for rule, why := range map[string]string{`{pattern: RPC, name: $3}`: "rule 2: No group 3", `{pattern: '(.*.*)*(?=\1)\1[!?]'}`: "rule 2: matching its pattern timed out"} {
 		e := mustOpen(t, "", "rules: [{pattern: Context, name: a, value: 1}, "+rule+"]")
 		if page := e.mustScrape(t); ruleOutput(page) != "a 1" || !strings.Contains(page, "\njmx_scrape_error 1") || len(e.lines.Matching(why)) != 1 {
 			t.Errorf("%s:\n%s\n%s", rule, ruleOutput(page), e.lines.Text())

@@ -63,11 +63,11 @@ type attrFilter struct {
 
 // unsupportedKeys maps each unsupported key of the rules file to the advice given in its warning.
 var unsupportedKeys = map[string]string{
-	"hostPort":                 "the port shows this node's own beans",
-	"jmxUrl":                   "the port shows this node's own beans",
-	"openTelemetry":            "let the collector scrape the port",
+	"hostPort":                 "the exporter serves only this node's own beans",
+	"jmxUrl":                   "the exporter serves only this node's own beans",
+	"openTelemetry":            "configure the collector to scrape the exporter's port",
 	"metricCustomizers":        "write rules for these labels and metrics",
-	"inferCounterTypeFromName": "give the rules a type",
+	"inferCounterTypeFromName": "set type in each rule",
 }
 
 func (r *rules) warnings() (list []string) {
@@ -137,9 +137,9 @@ func (r *rule) compile() (err error) {
 	}
 	switch {
 	case r.Name == nil && (r.Labels != nil || r.Help != nil):
-		return errors.New("it has labels or help, and needs a name")
+		return errors.New("a rule with labels or help needs a name")
 	case r.Pattern == nil && (r.Name != nil || r.Value != ""):
-		return errors.New("it has a name or a value, and needs a pattern")
+		return errors.New("a rule with a name or a value needs a pattern")
 	case r.Pattern == nil:
 		return nil
 	}

@@ -34,7 +34,7 @@ type sample struct {
 	source           string // the text that the rule matched
 }
 
-var errSlowPattern = errors.New("its pattern takes too long")
+var errSlowPattern = errors.New("matching its pattern timed out")
 
 // samples applies the rules to beans. On error, it also returns the samples that it was able to produce.
 func (r *rules) samples(ctx context.Context, beans []jmx.Bean) (all []sample, firstErr error) {

@@ -128,7 +128,7 @@ func parseTLS(n *yaml.Node, system map[string]string, log *slog.Logger) (*tls.Co
 		return nil, err
 	}
 	if now, err := config.GetConfigForClient(nil); err != nil || len(now.Certificates) != 1 {
-		return nil, fmt.Errorf("gojn cannot choose a key by %s.certificate.alias, and %s has several", path, conf.KeyStore.Location)
+		return nil, fmt.Errorf("gojn cannot choose a key by %s.certificate.alias, and %s has several keys", path, conf.KeyStore.Location)
 	}
 	return config, nil
 }
@@ -172,7 +172,7 @@ func parseBasicAuth(n *yaml.Node) (*basicAuth, error) {
 		Unknown unknownKeys `yaml:",inline"`
 	}
 	if n.Decode(&s) != nil { // Discard the error, which may quote a password.
-		return nil, fmt.Errorf("line %d: %s needs basic, with username and password or passwordHash", n.Line, path)
+		return nil, fmt.Errorf("line %d: %s needs a basic section with username and password or passwordHash", n.Line, path)
 	}
 	b := s.Basic
 	if err := cmp.Or(s.Unknown.checkEmpty(path), b.Unknown.checkEmpty(path+".basic")); err != nil {

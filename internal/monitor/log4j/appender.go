@@ -80,12 +80,12 @@ func (f *file) appender(name string, format logging.Format) logging.Appender {
 func (f *file) pattern(appender string) string {
 	pattern := cmp.Or(f.Value(f.optionKey(appender, "layout.conversionPattern")), "%m%n")
 	if layout := f.option(appender, "layout"); layout != "org.apache.log4j.PatternLayout" {
-		f.warnf("the layout '%s' of the appender %s is not supported: lines have Hadoop's usual pattern; "+
+		f.warnf("the layout '%s' of the appender %s is not supported: Hadoop's default pattern is used; "+
 			"set org.apache.log4j.PatternLayout, or gojn.log.format to json", layout, appender)
 		return logging.HadoopPattern
 	}
 	if len(pattern) > maxPatternLength {
-		f.warnf("the pattern of the appender %s is longer than %d bytes: lines have Hadoop's usual pattern", appender, maxPatternLength)
+		f.warnf("the pattern of the appender %s is longer than %d bytes: Hadoop's default pattern is used", appender, maxPatternLength)
 		return logging.HadoopPattern
 	}
 	for _, conversion := range logging.UnsupportedSpecifiers(pattern, "") {
@@ -126,7 +126,7 @@ func (f *file) logFile(appender string) logging.File {
 		file.Daily = true
 		file.DatePattern = pattern[:min(len(pattern), maxPatternLength)] // A longer pattern could not yield a valid file name.
 		if unsupported := logging.UnsupportedSpecifiers("", file.DatePattern); len(unsupported) > 0 {
-			f.warnf("%s in the DatePattern of the appender %s is not supported: there is a file for each day", unsupported[0], appender)
+			f.warnf("%s in the DatePattern of the appender %s is not supported: the log is rotated daily", unsupported[0], appender)
 			file.DatePattern = ""
 		}
 	case rollingFileClass:

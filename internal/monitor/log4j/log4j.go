@@ -62,7 +62,7 @@ func open(o hadoopconf.Options, m hadoopconf.Monitoring) (*file, error) {
 		return nil, err
 	}
 	if strings.HasSuffix(path, ".xml") {
-		return nil, unsupported.Appenders.Errorf("%s is in XML, and only properties are read", path)
+		return nil, unsupported.Appenders.Errorf("%s is in XML, but gojn reads only the properties format", path)
 	}
 	return newFile(path, p, o, m), nil
 }

@@ -150,9 +150,9 @@ func TestWarnings(t *testing.T) {
 		{"appenders in the file", stockProperties + "log4j.rootLogger=${hadoop.root.logger},K\nlog4j.appender.K=a.Kafka\n" +
 			"log4j.logger.org.apache.hadoop.hdfs.qjournal=INFO,K,Q", scriptDefines + "hadoop.security.logger=INFO,DRFAS", []string{"appender K (a.Kafka)", "appender DRFAS", "appender Q"}},
 		{"XML", stockProperties, enableLog4j + "log4j.configuration=file:DIR/other.xml", []string{"other.xml is in XML"}},
-		{"a circle", "a=${a}${a}\nlog4j.rootLogger=${a}", "", []string{"in a circle"}},
+		{"a circle", "a=${a}${a}\nlog4j.rootLogger=${a}", "", []string{"circular reference"}},
 		{"a circle that is not used", stockProperties + "a=${a}", enableLog4j + scriptDefines, nil},
-		{"an audit file that is not described", stockProperties, enableLog4j + scriptDefines + "hadoop.security.logger=INFO,RFAS", []string{"appender RFAS gets no lines"}},
+		{"an audit file that is not described", stockProperties, enableLog4j + scriptDefines + "hadoop.security.logger=INFO,RFAS", []string{"appender RFAS is ignored"}},
 		{"a file in XML", stockProperties + rfa + "layout=org.apache.log4j.xml.XMLLayout", enableLog4j + scriptDefines, []string{"goes to standard error", "XMLLayout is not supported"}},
 	} {
 		got := log4j.Warnings(loadSettings(t, c.text, c.defines))

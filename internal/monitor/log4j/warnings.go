@@ -43,7 +43,7 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 		builtin.warnIgnoredAppenders(builtinAppenders, m)
 		if m.UsePropertiesFiles {
 			return append(builtin.warnings,
-				hadoopconf.MonitoringKey+" is set, and there is no log4j.properties in the configuration directory")
+				hadoopconf.MonitoringKey+" is set, but there is no log4j.properties in the configuration directory")
 		}
 		return builtin.warnings
 	}
@@ -57,7 +57,7 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	if !m.UsePropertiesFiles {
 		f.warnings = nil // The warnings so far concern a configuration that is not in use.
 		if ignored := f.differences(c, used, builtin, m); len(ignored) > 0 {
-			f.warnf("the log does not have its %s: set %s=true if something reads that log",
+			f.warnf("gojn ignores this file, including its %s: set %s=true to apply it",
 				strings.Join(ignored, ", "), hadoopconf.MonitoringKey)
 		}
 		used = builtinAppenders
@@ -67,8 +67,8 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 }
 
 func ignoredFileWarning(err error) []string {
-	return []string{fmt.Sprintf("log4j's file is not obeyed, and its appenders get no lines (%v): "+
-		"set hadoop.root.logger and gojn.log.format", err)}
+	return []string{fmt.Sprintf("the log4j configuration file is ignored (%v): "+
+		"correct the file, or use hadoop.root.logger and gojn.log.format instead", err)}
 }
 
 // mainAppender returns the root logger's first file appender and its index in c.Appenders(). If the root logger writes
@@ -143,14 +143,14 @@ func (f *file) warnIgnoredAppenders(used []string, m hadoopconf.Monitoring) {
 			case strings.HasSuffix(class, ".NullAppender"), strings.HasSuffix(class, ".EventCounter"):
 			case class == consoleClass && slices.Contains(used, "console"):
 			case markupLayout.MatchString(layout):
-				f.warnf("the appender %s gets no lines: its layout %s is not supported, and plain text would corrupt the file",
+				f.warnf("the appender %s is ignored: its layout %s is not supported, and plain text would corrupt the file",
 					name, layout)
 			case m.UsePropertiesFiles:
-				f.warnf("the appender %s gets no lines: gojn writes only to the console and to files, and has no access log; "+
-					"let journald, rsyslog or a log shipper pass the log on", name)
+				f.warnf("the appender %s is ignored: gojn writes only to the console and to files, and has no access log; "+
+					"forward the log with journald, rsyslog or a log shipper", name)
 			default:
-				f.warnf("the appender %s gets no lines: gojn has one log, on the console or in a file; "+
-					"let journald, rsyslog or a log shipper pass it on", name)
+				f.warnf("the appender %s is ignored: gojn has one log, on the console or in a file; "+
+					"forward the log with journald, rsyslog or a log shipper", name)
 			}
 		}
 	}

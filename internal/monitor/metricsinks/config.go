@@ -48,8 +48,9 @@ func Read(o hadoopconf.Options, enabled bool) (sinks []*Sink, warnings []string)
 		newOutput := outputsByClass[class]
 		switch {
 		case newOutput == nil:
-			warnings = append(warnings, unsupported.MetricsSinks.Sprintf("%s%s feeds only Hadoop's GraphiteSink, StatsDSink and FileSink; "+
-				"use one of these, or let the monitoring fetch /jmx, /prom or /metrics from the HTTP port", problem,
+			warnings = append(warnings, unsupported.MetricsSinks.Sprintf(
+				"%s%s supports only Hadoop's GraphiteSink, StatsDSink and FileSink; "+
+					"use one of these, or scrape /jmx, /prom or /metrics on the HTTP port", problem,
 				hadoopconf.MonitoringKey))
 			continue
 		case !enabled:

@@ -149,7 +149,7 @@ func newFilter(c *config) (f filter) {
 		for _, text := range c.list(key) {
 			m := tagPattern.FindStringSubmatch(text)
 			if m == nil {
-				c.fail(key, errors.New("write TAG:PATTERN"))
+				c.fail(key, errors.New("expected TAG:PATTERN"))
 				break
 			}
 			tags[m[1]] = compile(key, m[2])

@@ -60,11 +60,11 @@ func SameMetricNames(a, b *hadoopconf.Configuration) bool {
 // hung disk cannot be interrupted.
 func (s *Sink) Run(ctx context.Context, beans func() []jmx.Bean, conf *hadoopconf.Configuration, log *slog.Logger) {
 	log = log.With("sink", s.name, "to", s.output.destination)
-	log.Info("a sink gets metrics", "period", s.period)
+	log.Info("sending metrics to a sink", "period", s.period)
 	limited := loglimit.New(log, warningInterval, 1, time.Now)
 	warn := func(err error) {
 		if ctx.Err() == nil {
-			limited.Log(slog.LevelWarn, "", "cannot send metrics to a sink; the node goes on trying", "error", err)
+			limited.Log(slog.LevelWarn, "", "cannot send metrics to a sink; the node keeps retrying", "error", err)
 		}
 	}
 	defer s.close()
@@ -82,7 +82,7 @@ func (s *Sink) Run(ctx context.Context, beans func() []jmx.Bean, conf *hadoopcon
 				texts = append(texts, s.output.format(&r, now)...)
 			}
 		}
-		watchdog := time.AfterFunc(sendTimeout, func() { warn(fmt.Errorf("no answer for %v", sendTimeout)) })
+		watchdog := time.AfterFunc(sendTimeout, func() { warn(fmt.Errorf("sending has been blocked for %v", sendTimeout)) })
 		if err := s.send(ctx, texts); err != nil {
 			warn(err)
 			s.close()

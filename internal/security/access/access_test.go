@@ -67,7 +67,7 @@ func TestHostsWhileDNSFails(t *testing.T) {
 	server.Fail(true)
 	nodetest.Must(t, a.reload(settings))
 	want("192.0.2.1", true)
-	if len(log.Matching("it keeps its old addresses")) != 1 || len(log.Matching("old addresses", "192.0.2.1")) != 1 ||
+	if len(log.Matching("its previous addresses stay in use")) != 1 || len(log.Matching("previous addresses", "192.0.2.1")) != 1 ||
 		len(log.Matching("can be resolved now")) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}

@@ -125,7 +125,7 @@ func (p *autoTicketPolicy) decide(ctx context.Context, dialed []string, certain 
 
 // errHTTPKeyMismatch means that the HTTP keytab cannot decrypt a ticket from the KDC. kerberos.ErrKeyMismatch alone would be
 // ambiguous, because a failed login can wrap it too.
-var errHTTPKeyMismatch = errors.New("a ticket from the KDC is refused here")
+var errHTTPKeyMismatch = errors.New("this node's HTTP keytab cannot decrypt a ticket from the KDC")
 
 // setWaiver waives the ticket for /getJournal if reason is not nil, and requires the ticket otherwise. It logs each
 // change.
@@ -135,9 +135,9 @@ func (p *autoTicketPolicy) setWaiver(reason error) {
 	if text := fmt.Sprint(reason); text != p.loggedReason {
 		p.loggedReason = text
 		if reason != nil {
-			p.log.Warn(openEditsWarning+": NameNodes cannot show a ticket", "error", reason)
+			p.log.Warn(openEditsWarning+": NameNodes cannot authenticate to the HTTP port with Kerberos", "error", reason)
 		} else {
-			p.log.Info("/getJournal asks for a ticket, although hadoop.http.authentication.type is simple; " +
+			p.log.Info("/getJournal requires a Kerberos ticket, although hadoop.http.authentication.type is simple; " +
 				"gojn.getjournal.needs-ticket=false switches that off")
 		}
 	}
@@ -158,7 +158,7 @@ func (k httpKeys) hostsWithKeys(ctx context.Context, dialed []string, certain bo
 		if k.hasKeyFor(host) {
 			hosts = append(hosts, strings.ToLower(host))
 		} else if errMissing == nil {
-			errMissing = fmt.Errorf("%s has no key of HTTP/%s, the name that NameNodes connect to", k.keytab.Path(), strings.ToLower(host))
+			errMissing = fmt.Errorf("%s has no key for HTTP/%s, the name that NameNodes connect to", k.keytab.Path(), strings.ToLower(host))
 		}
 	}
 	if !certain && len(hosts) > 0 {

@@ -78,7 +78,7 @@ func TestAutoTicketPolicy_RetestsKey(t *testing.T) {
 				t.Errorf("step %d: %d trials", i, got)
 			}
 		}
-		if len(log.Matching("asks for a ticket")) != 1 {
+		if len(log.Matching("requires a Kerberos ticket")) != 1 {
 			t.Errorf("log:\n%s", log.Text())
 		}
 	})

@@ -64,7 +64,7 @@ func (h resolvedHosts) failedNames() (names []string) {
 func (h resolvedHosts) addressesOf(name string) ([]netip.Addr, error) {
 	host := h[name]
 	if len(host.addresses) == 0 {
-		return nil, cmp.Or(host.err, errors.New("not looked up yet"))
+		return nil, cmp.Or(host.err, errors.New("the host name has not been resolved yet"))
 	}
 	return host.addresses, nil
 }

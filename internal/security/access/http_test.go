@@ -392,7 +392,7 @@ func TestKey_HTTPPrincipal(t *testing.T) {
 		}
 	}
 	_, _, log := newSecureHandler(t, compat.Hadoop34, keytab, "/not/there") // auto
-	if len(log.Matching("level=WARN", "there is no key for the tickets of clients", "/not/there")) != 1 {
+	if len(log.Matching("level=WARN", "no usable HTTP keytab", "/not/there")) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}
 }

@@ -43,7 +43,7 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 	}
 	conf, err := s.Security.LoadKrb5Conf()
 	if err != nil {
-		return nil, fmt.Errorf("hadoop.security.authentication is kerberos, and krb5.conf cannot be read: %w", err)
+		return nil, fmt.Errorf("hadoop.security.authentication is kerberos, but krb5.conf cannot be read: %w", err)
 	}
 	id := &identity{conf: conf, replays: &kerberos.ReplayCache{}, log: log}
 	if err := errors.Join(id.addRealm(s), id.reload(s)); err != nil {
@@ -59,8 +59,8 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 		log.Warn("hadoop.security.authorization is false: every client with a Kerberos ticket may write and format journals")
 	}
 	if slices.Contains(conf.Types(krb5conf.ForSessions), krb5conf.RC4) {
-		log.Warn("krb5.conf permits session keys of RC4, which can be broken: " +
-			"give all principals keys of AES, and name only those in permitted_enctypes")
+		log.Warn("krb5.conf permits RC4 session keys, which are insecure: " +
+			"give all principals AES keys, and list only AES types in permitted_enctypes")
 	}
 	log.Info("Kerberos is on", "principal", id.principal, "keytab", id.keytab.Path(), "protection",
 		strings.Join(s.Security.OfferedProtection, ","))
@@ -92,7 +92,7 @@ func (id *identity) openKeytab(setting hadoopconf.Setting, pattern, host string)
 		return nil, "", fmt.Errorf("DNS does not answer, so _HOST in %s is not known: %w; repair DNS, or add this machine to /etc/hosts",
 			pattern, errDNS)
 	case principal != "" && !keytab.Has(principal):
-		remedy := "name the right file, or a principal that this keytab contains"
+		remedy := "set the path of the right keytab, or a principal that this keytab contains"
 		if principal != pattern {
 			remedy += "; if _HOST stands for the wrong name, correct the node's address, DNS or /etc/hosts"
 		}
@@ -137,7 +137,7 @@ func (id *identity) reportLogin(failure string) {
 	switch failure {
 	case id.loginFailure:
 	case "":
-		id.log.Info("the node has logged in again")
+		id.log.Info("the node has logged in to Kerberos again")
 	default:
 		id.log.Error("the node cannot log in: without a ticket it cannot ask other nodes, which a recovery may need", "error", failure)
 	}

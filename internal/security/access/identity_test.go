@@ -17,7 +17,7 @@ func TestWrongKeytab(t *testing.T) {
 	at := hadoopconf.Setting{Value: kerberostest.New(t, "jn/h1").Keytab()}
 	for pattern, aboutHost := range map[string]bool{"jn/_HOST@EXAMPLE.COM": true, "jn/h2@EXAMPLE.COM": false} {
 		_, _, err := new(identity).openKeytab(at, pattern, "h2")
-		if text := fmt.Sprint(err); !strings.Contains(text, "name the right file") || strings.Contains(text, "if _HOST") != aboutHost {
+		if text := fmt.Sprint(err); !strings.Contains(text, "set the path of the right keytab") || strings.Contains(text, "if _HOST") != aboutHost {
 			t.Errorf("%s: %v", pattern, err)
 		}
 	}
@@ -42,7 +42,7 @@ func TestReportLogin(t *testing.T) {
 	for _, failure := range []string{"", "silent", "silent", "refused", "", ""} {
 		id.reportLogin(failure)
 	}
-	if len(log.Matching("cannot log in")) != 2 || len(log.Matching("logged in again")) != 1 {
+	if len(log.Matching("cannot log in")) != 2 || len(log.Matching("logged in to Kerberos again")) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}
 }

@@ -63,7 +63,7 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 			if required {
 				return nil, err
 			}
-			log.Warn(openEditsWarning+": there is no key for the tickets of clients", "error", err)
+			log.Warn(openEditsWarning+": the node has no usable HTTP keytab to verify Kerberos tickets", "error", err)
 		}
 	} else {
 		log.Warn(openEditsWarning + ": gojn.getjournal.needs-ticket is false")
@@ -84,7 +84,7 @@ func signatureSecret(path string, log *slog.Logger) ([]byte, error) {
 		secret, err := os.ReadFile(path)
 		if err == nil && len(secret) == 0 {
 			err = unsupported.EmptyCookieSecret.Errorf(
-				"%s, hadoop.http.authentication.signature.secret.file, is empty: every client could sign a cookie", path)
+				"%s (hadoop.http.authentication.signature.secret.file) is empty: any client could forge an authentication cookie", path)
 		}
 		if !errors.Is(err, os.ErrNotExist) {
 			return secret, err
@@ -115,7 +115,8 @@ func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cook
 	serves := func(p string) bool { return p == own || (own == "" && strings.HasPrefix(p, "HTTP/")) }
 	if has := keytab.Principals(); required && own == "" && !slices.ContainsFunc(has, serves) {
 		return &hadoopconf.KeyError{Key: web.Keytab.Key, Value: web.Keytab.Value, Source: web.Keytab.Source,
-			Reason: "the keytab has no key of an HTTP principal, only of " + strings.Join(has, ", "), Remedy: "name the right file"}
+			Reason: "the keytab has no key for an HTTP principal, only for " + strings.Join(has, ", "),
+			Remedy: "set the path of the SPNEGO keytab"}
 	}
 	acceptor := id.newAcceptor(keytab, serves)
 	a.ticketFilter = &httpauth.Filter{Kind: httpauth.Kerberos, Cookies: cookies, Accept: ticketAuthenticator(acceptor, id.shortName),

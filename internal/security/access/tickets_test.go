@@ -42,7 +42,7 @@ func TestServedPrincipals(t *testing.T) {
 		settings.Security.Web.Principal.Value = c.principal
 		a, err := newHTTPAccess(settings, id, rpc, logger(log))
 		if err != nil {
-			if c.want != "no start" || !strings.Contains(err.Error(), "no key of an HTTP principal") {
+			if c.want != "no start" || !strings.Contains(err.Error(), "no key for an HTTP principal") {
 				t.Errorf("%+v: %v", c, err)
 			}
 			continue

@@ -19,7 +19,7 @@ type CheckResult struct {
 func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]string, bool)) []CheckResult {
 	id := r.identity
 	err := id.login.Renew(ctx)
-	list := []CheckResult{{What: id.principal + " logs in", Err: err, Remedy: "correct the keytab, or the KDCs in krb5.conf"}}
+	list := []CheckResult{{What: id.principal + " can log in", Err: err, Remedy: "correct the keytab, or the KDCs in krb5.conf"}}
 	if err != nil {
 		return list
 	}
@@ -28,7 +28,7 @@ func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]
 		_, _, err = id.rpcAcceptor().Accept(i.Token)
 	}
 	list = append(list, CheckResult{
-		What:   "its keytab decrypts a ticket for it",
+		What:   "the node's keytab decrypts a ticket for its own principal",
 		Err:    err,
 		Remedy: "NameNodes would be refused: install the current keytab",
 	})
@@ -38,7 +38,7 @@ func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]
 	own := r.http.keys
 	web := CheckResult{
 		Optional: r.http.autoPolicy != nil,
-		Remedy:   "NameNodes could not read edits: install a keytab with that principal's current key",
+		Remedy:   "NameNodes would be unable to read edits: install a keytab with that principal's current key",
 	}
 	if web.Optional {
 		web.Remedy = openEditsWarning

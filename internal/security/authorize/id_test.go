@@ -50,7 +50,7 @@ func TestIDCommandVariants(t *testing.T) {
 		"directory down":       {`echo "id: 'ann': no such user: Connection refused" >&2; exit 1`, nil, "Connection refused"},
 		"only the first group": {`printf 'staff\000'; echo "id: failed to get groups for user 'ann'" >&2; exit 1`, nil, "failed to get groups"},
 		"environment":          {`printf '%s\000' "$NSS_WRAPPER_GROUP"`, []string{"/groups"}, ""},
-		"torn":                 {`case $1 in -Gnz) printf 'staff\000'; exit 1;; -Gz) exit 1;; esac`, nil, "1 names of groups, and 0 numbers"},
+		"torn":                 {`case $1 in -Gnz) printf 'staff\000'; exit 1;; -Gz) exit 1;; esac`, nil, "1 group names but 0 group IDs"},
 		"locale":               {`printf '%s\000' "$LC_ALL"`, []string{"C"}, ""},
 		"no numbers":           {`case $1 in -Gnz) printf 'staff\000'; exit 1;; *) exit 2;; esac`, nil, "exit status 2"},
 		"killed":               {`kill -9 $$`, nil, "signal: killed"},

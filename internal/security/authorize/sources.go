@@ -39,7 +39,7 @@ func newSources(conf hadoopconf.GroupMapping, sessions []ldapgroups.Session, log
 }
 
 func systemSource(lookup Lookup, conf hadoopconf.GroupMapping, source hadoopconf.GroupSource) Lookup {
-	timedOut := errors.New("no answer within hadoop.security.groups.shell.command.timeout")
+	timedOut := errors.New("timed out (hadoop.security.groups.shell.command.timeout)")
 	if source.Shell { // otherwise Java may use JNI, which has no timeout and would find the groups
 		timedOut = outageError{timedOut}
 	}

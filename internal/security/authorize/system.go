@@ -88,7 +88,7 @@ func idGroups(path string) Lookup {
 				return nil, err
 			}
 			if len(numbers) != len(names) {
-				return nil, fmt.Errorf("%s: %d names of groups, and %d numbers", path, len(names), len(numbers))
+				return nil, fmt.Errorf("%s printed %d group names but %d group IDs", path, len(names), len(numbers))
 			}
 			var known []string
 			for i, group := range names {

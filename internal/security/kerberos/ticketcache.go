@@ -179,5 +179,5 @@ func loginFromClientKeytab(path string, conf *krb5conf.Config) (*Login, error) {
 			return NewLogin(k.principal, keytab, conf), nil
 		}
 	}
-	return nil, fmt.Errorf("KRB5_CLIENT_KTNAME: %s has no key of a client", path)
+	return nil, fmt.Errorf("KRB5_CLIENT_KTNAME: %s has no key for a client principal", path)
 }

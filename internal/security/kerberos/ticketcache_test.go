@@ -52,7 +52,7 @@ func TestLoginFromCache_ClientKeytab(t *testing.T) {
 	}
 	env["KRB5_CLIENT_KTNAME"] = kdc.Keytab("HTTP/h")
 	_, err := login()
-	wantError(t, "a server's keytab", err, "no key of a client")
+	wantError(t, "a server's keytab", err, "no key for a client")
 	env["KRB5CCNAME"] = t.TempDir() + "/none"
 	_, err = login()
 	wantError(t, "a cache that is named", err, "no ticket in")

@@ -91,7 +91,7 @@ func fillPlaceholders(value string, arguments []string) (filled string, err erro
 		}
 		n, errNumber := strconv.Atoi(text[1 : len(text)-1])
 		if errNumber != nil || n >= len(arguments) {
-			err = fmt.Errorf("has no value for %s", text)
+			err = fmt.Errorf("uses the placeholder %s, which has no value", text)
 			return ""
 		}
 		return ldap.EscapeFilter(arguments[n])

@@ -120,7 +120,7 @@ func (d *Directory) runAttempt(ctx context.Context, server int, user string) att
 		return attempt{server: server, groups: groups}
 	}
 	if ctx.Err() != nil {
-		err = fmt.Errorf("no answer in time: %w", context.Cause(ctx))
+		err = fmt.Errorf("timed out: %w", context.Cause(ctx))
 	}
 	return attempt{server: server, err: fmt.Errorf("the LDAP server %s: %w", d.conf.Servers[server].Address, err)}
 }

@@ -147,7 +147,7 @@ func TestKeptConnectionSurvivesFailedLookups(t *testing.T) {
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	for range 30 {
-		s.wantFailure(t, canceled, "ann", "no answer in time", false)
+		s.wantFailure(t, canceled, "ann", ": timed out: ", false)
 	}
 	wantGroups(t, t.Context(), s.directory("wrong"), "One")
 }
@@ -176,7 +176,7 @@ func TestBusyKeptConnection(t *testing.T) {
 	<-s.held
 	impatient, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	s.wantFailure(t, impatient, "ann", "no answer in time", false)
+	s.wantFailure(t, impatient, "ann", ": timed out: ", false)
 	wantGroups(t, t.Context(), s.directory("right"), "One")
 	s.session.Close()
 	s.session.Close()

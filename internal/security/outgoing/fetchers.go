@@ -68,7 +68,7 @@ func NewTLS(s *hadoopconf.JournalNode, log *slog.Logger) (*ssl.NodeClient, error
 		return c, nil
 	}
 	if s.HTTPSClient.TrustStore.Location == "" {
-		log.Warn("ssl.client.truststore.location is not set: other nodes' certificates are checked against the system's authorities")
+		log.Warn("ssl.client.truststore.location is not set: other nodes' certificates are checked against the system's CAs")
 	}
 	return c, c.Check()
 }

@@ -114,7 +114,7 @@ func ForLocalNode(settings *hadoopconf.JournalNode) (config *tls.Config, hint st
 		return nil, "", withConfigKey(err, keys, keys)
 	}
 	config.Certificates = client.TLS("").Certificates
-	hint = fmt.Sprintf("the certificate of %s = '%s' was sent: ssl.server.truststore.location must trust it for clients, "+
+	hint = fmt.Sprintf("the certificate of %s = '%s' was sent as the client certificate: ssl.server.truststore.location must trust it, "+
 		"or set hadoop.ssl.require.client.cert to true and ssl.client.keystore.location to a store whose certificate it trusts",
 		keys.Key, keys.Location)
 	return config, hint, nil

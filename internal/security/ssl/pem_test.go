@@ -60,7 +60,7 @@ func TestReloadPEM(t *testing.T) {
 	}
 	certificates, key = pemOf(t, "ec.jks")
 	write(certFile, certificates)
-	if got := served(); got != "RSA" || !strings.Contains(log.String(), "a certificate of another key") {
+	if got := served(); got != "RSA" || !strings.Contains(log.String(), "the certificate does not match the private key") {
 		t.Errorf("half renewed: %s\n%s", got, log.String())
 	}
 	write(keyFile, key)

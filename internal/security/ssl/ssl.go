@@ -146,7 +146,7 @@ func (s Store) loadTrusted(log *slog.Logger) (*trustStore, error) {
 		return nil, &StoreError{Trust: true, Location: s.Location, Err: err}
 	}
 	for _, err := range unread {
-		log.Warn("a certificate of a trust store cannot be read: it is not trusted", "file", s.Location, "error", err)
+		log.Warn("a certificate in a truststore cannot be read, so it is not trusted", "file", s.Location, "error", err)
 	}
 	return newTrustStore(list), nil
 }
