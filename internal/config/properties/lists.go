@@ -17,10 +17,12 @@ const maxIncludes = 32
 // ReadLists reads the file at path and the files that it includes, and expands their variables. A variable is first
 // passed to lookupExternal, which resolves names such as env:HOME, and is then looked up as a key. Unknown variables
 // are left unchanged. The error matches fs.ErrNotExist only if path itself is missing.
-func ReadLists(path string, lookupExternal func(name string) (string, bool)) (Lists, error) {
-	r := listReader{lists: Lists{}, lookupExternal: lookupExternal}
+//
+// Like ReadFile, it also returns a warning for each file whose byte order mark hides a key that the caller uses.
+func ReadLists(path string, isUsed func(key string) bool, lookupExternal func(name string) (string, bool)) (Lists, []string, error) {
+	r := listReader{lists: Lists{}, isUsed: isUsed, lookupExternal: lookupExternal}
 	if err := r.read(path); err != nil {
-		return nil, err
+		return nil, r.warnings, err
 	}
 	expanded := Lists{}
 	for key, values := range r.lists {
@@ -29,13 +31,15 @@ func ReadLists(path string, lookupExternal func(name string) (string, bool)) (Li
 		}
 	}
 	if r.budget.err != nil {
-		return nil, r.budget.err
+		return nil, r.warnings, r.budget.err
 	}
-	return expanded, nil
+	return expanded, r.warnings, nil
 }
 
 type listReader struct {
 	lists          Lists
+	warnings       []string
+	isUsed         func(key string) bool
 	lookupExternal func(string) (string, bool)
 	includes       int
 	budget         budget
@@ -46,6 +50,7 @@ func (r *listReader) read(path string) error {
 	if err != nil {
 		return err
 	}
+	r.warnings = append(r.warnings, byteOrderMarkWarnings(path, data, r.isUsed)...)
 	for line := range propertyLines(data) {
 		key, value, err := parseLine(line)
 		if err != nil {

@@ -19,7 +19,9 @@ func readLists(t *testing.T, first, second string) (properties.Lists, error) {
 			t.Fatal(err)
 		}
 	}
-	return properties.ReadLists(filepath.Join(dir, "first"), func(name string) (string, bool) { return "home", name == "env:HOME" })
+	lookup := func(name string) (string, bool) { return "home", name == "env:HOME" }
+	lists, _, err := properties.ReadLists(filepath.Join(dir, "first"), nil, lookup)
+	return lists, err
 }
 
 // TestReadLists: lists, escapes, variables, and includes follow the rules of commons-configuration.

@@ -24,10 +24,9 @@ func propertyLines(data []byte) iter.Seq[string] {
 		var joined strings.Builder
 		for line := range strings.FieldsFuncSeq(string(data), func(r rune) bool { return r == '\n' || r == '\r' }) {
 			line = value.Trim(line)
-			backslashes := len(line) - len(strings.TrimRight(line, `\`))
 			switch {
 			case line == "" || line[0] == '#' || line[0] == '!':
-			case backslashes%2 == 1:
+			case isContinued(line):
 				joined.WriteString(line[:len(line)-1])
 			default:
 				if !yield(joined.String() + line) {
@@ -37,6 +36,12 @@ func propertyLines(data []byte) iter.Seq[string] {
 			}
 		}
 	}
+}
+
+// isContinued reports whether line ends in a backslash that is not itself escaped.
+func isContinued(line string) bool {
+	backslashes := len(line) - len(strings.TrimRight(line, `\`))
+	return backslashes%2 == 1
 }
 
 // keyAndSeparator matches a key and the separator that follows it. The key ends at the first unescaped '=', ':', or

@@ -17,16 +17,23 @@ const maxFileSize = 1 << 20
 
 // ReadFile parses the file at path as Java's Properties.load does. If the file is missing, the error matches
 // fs.ErrNotExist.
-func ReadFile(path string) (Properties, error) {
+//
+// It returns a warning, even along with an error, if a byte order mark hides a key that the caller uses. A nil isUsed
+// stands for all keys.
+func ReadFile(path string, isUsed func(key string) bool) (p Properties, warnings []string, err error) {
 	text, err := readText(path)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	p, err := smallfile.ParseProperties(text)
+	p, err = smallfile.ParseProperties(text)
+	warnings = byteOrderMarkWarnings(path, text, func(key string) bool {
+		_, overridden := p[key] // by a later line
+		return !overridden && (isUsed == nil || isUsed(key))
+	})
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, warnings, fmt.Errorf("%s: %w", path, err)
 	}
-	return p, nil
+	return p, warnings, nil
 }
 
 // readText returns the contents of a regular file of at most maxFileSize bytes. It rejects pipes and devices, which

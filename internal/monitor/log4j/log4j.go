@@ -51,20 +51,31 @@ func locate(o hadoopconf.Options) string {
 	return filepath.Join(o.ConfDir, cmp.Or(name, "log4j.properties"))
 }
 
-// open reads the log4j configuration file. If there is no such file, the error matches fs.ErrNotExist.
-func open(o hadoopconf.Options, m hadoopconf.Monitoring) (*file, error) {
+// open reads the log4j configuration file. If there is no such file, the error matches fs.ErrNotExist. The warnings
+// concern a byte order mark, and may explain the error.
+func open(o hadoopconf.Options, m hadoopconf.Monitoring) (f *file, warnings []string, err error) {
 	path := locate(o)
 	if path == "" {
-		return nil, os.ErrNotExist
+		return nil, nil, os.ErrNotExist
 	}
-	p, err := properties.ReadFile(path)
+	p, warnings, err := properties.ReadFile(path, func(key string) bool { return isUsedKey(key, o, m) })
 	if err != nil {
-		return nil, err
+		return nil, warnings, err
 	}
 	if strings.HasSuffix(path, ".xml") {
-		return nil, unsupported.Appenders.Errorf("%s is in XML, but gojn reads only the properties format", path)
+		return nil, nil, unsupported.Appenders.Errorf("%s is in XML, but gojn reads only the properties format", path)
 	}
-	return newFile(path, p, o, m), nil
+	return newFile(path, p, o, m), warnings, nil
+}
+
+// isUsedKey reports whether a key in the file can affect a JournalNode. Other daemons' loggers cannot, and neither can
+// a variable that a system property overrides.
+func isUsedKey(key string, o hadoopconf.Options, m hadoopconf.Monitoring) bool {
+	if strings.HasPrefix(key, "log4j.logger.") || strings.HasPrefix(key, "log4j.category.") {
+		return nodeLoggerKey.MatchString(key)
+	}
+	overridden := o.System[key] != "" || m.LogVariables[key] != ""
+	return strings.HasPrefix(key, "log4j.") || !overridden
 }
 
 func newFile(path string, p properties.Properties, o hadoopconf.Options, m hadoopconf.Monitoring) *file {
@@ -94,7 +105,7 @@ func Config(o hadoopconf.Options, m hadoopconf.Monitoring) (c logging.Config, ok
 	if !m.UsePropertiesFiles {
 		return c, false
 	}
-	f, err := open(o, m)
+	f, _, err := open(o, m)
 	if err != nil {
 		return c, false
 	}
@@ -193,7 +204,7 @@ func (f *file) level(key, text string) (level slog.Level, ok bool) {
 		return slog.LevelInfo, false
 	}
 	level, err := logging.ParseLevel(text)
-	if err != nil {
+	if err != nil && !hasQuotes(text) { // warnQuotes reports quotes
 		f.warnf("%s has the level %s, which is ignored: %v", key, text, err)
 	}
 	return level, err == nil

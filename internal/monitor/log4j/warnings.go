@@ -38,9 +38,10 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	// Hadoop 2's scripts send every daemon's SecurityLogger to the RFAS appender. That needs no warning, since gojn
 	// writes those messages to the main log.
 	builtinAppenders := []string{m.Appender, "RFAS"}
-	f, err := open(o, m)
+	f, markWarnings, err := open(o, m)
 	if errors.Is(err, fs.ErrNotExist) {
 		builtin.warnIgnoredAppenders(builtinAppenders, m)
+		builtin.warnQuotes()
 		if m.UsePropertiesFiles {
 			return append(builtin.warnings,
 				hadoopconf.MonitoringKey+" is set, but there is no log4j.properties in the configuration directory")
@@ -48,11 +49,11 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 		return builtin.warnings
 	}
 	if err != nil {
-		return ignoredFileWarning(err)
+		return append(markWarnings, ignoredFileWarning(err))
 	}
 	c, used := f.config("")
 	if err := f.Err(); err != nil {
-		return ignoredFileWarning(fmt.Errorf("%s: %w", f.path, err))
+		return append(markWarnings, ignoredFileWarning(fmt.Errorf("%s: %w", f.path, err)))
 	}
 	if !m.UsePropertiesFiles {
 		f.warnings = nil // The warnings so far concern a configuration that is not in use.
@@ -63,12 +64,13 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 		used = builtinAppenders
 	}
 	f.warnIgnoredAppenders(used, m)
-	return f.warnings
+	f.warnQuotes()
+	return append(markWarnings, f.warnings...)
 }
 
-func ignoredFileWarning(err error) []string {
-	return []string{fmt.Sprintf("the log4j configuration file is ignored (%v): "+
-		"correct the file, or use hadoop.root.logger and gojn.log.format instead", err)}
+func ignoredFileWarning(err error) string {
+	return fmt.Sprintf("the log4j configuration file is ignored (%v): "+
+		"correct the file, or use hadoop.root.logger and gojn.log.format instead", err)
 }
 
 // mainAppender returns the root logger's first file appender and its index in c.Appenders(). If the root logger writes
@@ -135,6 +137,9 @@ func (f *file) warnIgnoredAppenders(used []string, m hadoopconf.Monitoring) {
 			}
 			seen[name] = true
 			class := f.class(name)
+			if f.isQuotedName(name) || hasQuotes(class) { // warnQuotes reports these
+				continue
+			}
 			layout := f.option(name, "layout")
 			if class != "" {
 				name += " (" + class + ")"

@@ -25,15 +25,16 @@ import (
 const sinkPackage = "org.apache.hadoop.metrics2.sink."
 
 // Read parses the metrics configuration. It returns the usable sinks, unopened, and a warning for each unusable one. If
-// enabled is false, no sink is usable. A sink without a class is skipped without a warning.
+// enabled is false, no sink is usable. A sink without a class is skipped without a warning. Read also warns about a
+// byte order mark that hides a setting.
 func Read(o hadoopconf.Options, enabled bool) (sinks []*Sink, warnings []string) {
-	path, lists, err := readConfigFile(o)
+	path, lists, warnings, err := readConfigFile(o)
 	maps.DeleteFunc(lists, func(key string, _ []string) bool {
 		return !strings.HasPrefix(key, "journalnode.") && !strings.HasPrefix(key, "*.")
 	})
 	root := &config{lists: lists, prefix: "journalnode"}
 	if err := cmp.Or(err, root.checkSize()); err != nil {
-		return nil, []string{fmt.Sprintf("cannot read %s, so its sinks get no metrics: %v", path, err)}
+		return nil, append(warnings, fmt.Sprintf("cannot read %s, so its sinks get no metrics: %v", path, err))
 	}
 	all := root.subset("sink").instances()
 	timer := timerMillis(all)
@@ -47,6 +48,9 @@ func Read(o hadoopconf.Options, enabled bool) (sinks []*Sink, warnings []string)
 		problem := fmt.Sprintf("%s: the sink %s (%s) gets no metrics: ", path, name, class)
 		newOutput := outputsByClass[class]
 		switch {
+		case strings.ContainsAny(class, `"'`):
+			warnings = append(warnings, problem+"the quotes become a part of the class name, as in Java; remove the quotes")
+			continue
 		case newOutput == nil:
 			warnings = append(warnings, unsupported.MetricsSinks.Sprintf(
 				"%s%s supports only Hadoop's GraphiteSink, StatsDSink and FileSink; "+
@@ -107,18 +111,27 @@ func (c *config) chargePattern(pattern string) bool {
 
 // readConfigFile reads hadoop-metrics2-journalnode.properties or, if that does not exist, hadoop-metrics2.properties
 // (Java MetricsConfig.loadFirst).
-func readConfigFile(o hadoopconf.Options) (path string, lists properties.Lists, err error) {
+func readConfigFile(o hadoopconf.Options) (path string, lists properties.Lists, warnings []string, err error) {
 	if o.ConfDir == "" {
-		return "", nil, nil
+		return "", nil, nil, nil
 	}
 	for _, name := range []string{"hadoop-metrics2-journalnode.properties", "hadoop-metrics2.properties"} {
 		path = filepath.Join(o.ConfDir, name)
-		lists, err = properties.ReadLists(path, o.SinkVariables())
+		lists, warnings, err = properties.ReadLists(path, isUsedKey, o.SinkVariables())
 		if !errors.Is(err, fs.ErrNotExist) {
-			return path, lists, err
+			return path, lists, warnings, err
 		}
 	}
-	return "", nil, nil
+	return "", nil, nil, nil
+}
+
+// daemonKey matches the keys that configure one daemon's metrics, and captures the daemon's name.
+var daemonKey = regexp.MustCompile(`^(\w+)\.(?:sink\.|source\.|\*\.|period$)`)
+
+// isUsedKey reports whether key can affect a JournalNode, as a setting, an include or a variable.
+func isUsedKey(key string) bool {
+	m := daemonKey.FindStringSubmatch(key)
+	return m == nil || m[1] == "journalnode"
 }
 
 // A config is a view of the properties that share a key prefix (Java MetricsConfig).
