@@ -53,9 +53,9 @@ func TestStorePasswordSources(t *testing.T) {
 		"a file":                  {"", "good", "/s.jceks", ""},
 		"a file by its path":      {"", "/etc/good", "/s.jceks", ""},
 		"another one's file":      {"", "bad", "/s.jceks", "is taken from the file /conf/bad"},
-		"a file that is missing":  {"", "gone", "/s.jceks", "is the default, none, since there is no file gone"},
+		"a file that is missing":  {"", "gone", "/s.jceks", "is the default, 'none', since there is no file gone"},
 		"a file that is closed":   {"", "secret", "/s.jceks", "its password file cannot be read: permission denied"},
-		"nothing":                 {"", "", "/s.jceks", "is the default, none"},
+		"nothing":                 {"", "", "/s.jceks", "is the default, 'none'"},
 		"no store":                {"credpass", "", "/garbage", "not a JCEKS keystore"},
 		"a store that is closed":  {"credpass", "", "/secret.jceks", "its file cannot be read: permission denied"},
 	} {

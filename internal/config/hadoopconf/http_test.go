@@ -62,7 +62,7 @@ func TestKey_XFrame(t *testing.T) {
 	for _, value := range []string{"", "ALLOWFROM", "ALLOW-FROM http://a", "x"} {
 		for _, enabled := range []string{"true", "false"} { // Java looks at the value first
 			j, warnings, err := tryRead(t, r34, "dfs.xframe.value", value, "dfs.xframe.enabled", enabled)
-			wantWarning(t, warnings, err, "dfs.xframe.value", value, "unknown word: the default SAMEORIGIN applies")
+			wantWarning(t, warnings, err, "dfs.xframe.value", value, "unknown value: the default SAMEORIGIN applies")
 			if want := map[string]string{"true": "SAMEORIGIN"}[enabled]; j.HTTP.FrameOptions != want {
 				t.Errorf("%q, enabled %s: %q", value, enabled, j.HTTP.FrameOptions)
 			}

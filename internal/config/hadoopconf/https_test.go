@@ -175,7 +175,7 @@ func TestKey_HTTPSClient(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	_, warnings, err = tryReadIn(t, confDir(t, sslFiles()), "hadoop.ssl.hostname.verifier", "NONE", "dfs.http.policy", "HTTPS_ONLY")
-	wantWarning(t, warnings, err, "hadoop.ssl.hostname.verifier", "NONE", "unknown word: the default DEFAULT applies")
+	wantWarning(t, warnings, err, "hadoop.ssl.hostname.verifier", "NONE", "unknown value: the default DEFAULT applies")
 }
 
 // TestKey_Protocols: TLS 1.2 and 1.3 are enabled as configured, and older versions are never enabled

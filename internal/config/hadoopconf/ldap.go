@@ -418,7 +418,8 @@ func (l *ldapReader) password(alias string, key, file typedKey[string]) string {
 	}
 	data, err := l.options.ReadFile(path)
 	if err != nil {
-		l.rejectInvalid(file.Name, path, "Could not read password file: "+err.Error(), "check that the file exists and that the JournalNode user can read it", err)
+		l.rejectInvalid(file.Name, path, "Could not read password file: "+err.Error(),
+			"check that the file exists and that the JournalNode user can read it", err)
 	}
 	return value.Trim(string(data))
 }

@@ -25,8 +25,8 @@ func TestSecret(t *testing.T) {
 		{"keytool.jceks", "credpass", "jn", "", ""}, // a key
 		{"keytool.jceks", "credpass", "ca", "", ""},
 		{"keytool.jceks", "credpass", "odd", "", "the secret 'odd' cannot be read: wrong password for the entry"},
-		{"rsa.jks", "storepass", "jn", "", "it is a JKS keystore, not a JCEKS"},
-		{"chain.pem", "storepass", "jn", "", "it is a PEM file"},
+		{"rsa.jks", "storepass", "jn", "", "the file is a JKS keystore, not a JCEKS"},
+		{"chain.pem", "storepass", "jn", "", "the file is a PEM file"},
 	} {
 		got, found, err := Secret(readTestdata(t, c.name), c.password, c.alias)
 		if got != c.want || found != (c.want != "") || (err == nil) != (c.problem == "") || err != nil && !strings.Contains(err.Error(), c.problem) ||

@@ -79,7 +79,7 @@ func TestReadKeysErrors(t *testing.T) {
 		"JKS, half":             {readTestdata(t, "rsa.jks")[:1000], "storepass", "keypass", "truncated or has trailing data", false},
 		"PKCS12, password":      {readTestdata(t, "rsa.p12"), "no", "", "wrong password", true},
 		"PKCS12, key password":  {readTestdata(t, "rsa.p12"), "storepass", "keypass", "a key cannot be used: wrong password", true},
-		"PKCS12, half":          {readTestdata(t, "rsa.p12")[:1000], "storepass", "", "cannot be read", false},
+		"PKCS12, half":          {readTestdata(t, "rsa.p12")[:1000], "storepass", "", "corrupt or truncated", false},
 		"JKS without a key":     {readTestdata(t, "trust.jks"), "storepass", "", "no private key", false},
 		"PKCS12 without a key":  {readTestdata(t, "trust.p12"), "storepass", "", "no private key", false},
 		"a DSA key":             {readTestdata(t, "dsa.jks"), "storepass", "", "the key 'jn' cannot be used", false},
@@ -87,11 +87,11 @@ func TestReadKeysErrors(t *testing.T) {
 		"JCEKS, store password": {readTestdata(t, "chain.jceks"), "keypass", "keypass", "wrong password", true},
 		"JCEKS, key password":   {readTestdata(t, "chain.jceks"), "storepass", "", "the key 'jn' cannot be read: wrong password", true},
 		"JCEKS, half":           {readTestdata(t, "chain.jceks")[:1000], "storepass", "keypass", "truncated or has trailing data", false},
-		"PEM":                   {[]byte("-----BEGIN CERTIFICATE-----"), "storepass", "", "it is a PEM file, not a JKS, JCEKS or PKCS12 keystore: set its type to pem", false},
+		"PEM":                   {[]byte("-----BEGIN CERTIFICATE-----"), "storepass", "", "the file is a PEM file, not a JKS, JCEKS or PKCS12 keystore: set its type to pem", false},
 		"an empty file":         {nil, "storepass", "", "the file is empty", false},
 		"a later JKS":           {append([]byte{0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 3}, make([]byte, 40)...), "x", "", "version 3", false},
-		"an entry of no kind":   {append([]byte{0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 2, 0, 0, 0, 1, 9, 9, 9, 9}, make([]byte, 40)...), "x", "", "kind", false},
-		"a certificate of 4 GB": {append(append([]byte{0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 2}, make([]byte, 10)...), bytes.Repeat([]byte{0xFF}, 30)...), "", "", "add up", false},
+		"an entry of no kind":   {append([]byte{0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 2, 0, 0, 0, 1, 9, 9, 9, 9}, make([]byte, 40)...), "x", "", "unknown entry type", false},
+		"a certificate of 4 GB": {append(append([]byte{0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 2}, make([]byte, 10)...), bytes.Repeat([]byte{0xFF}, 30)...), "", "", "truncated", false},
 		"a file without an end": {make([]byte, MaxSize+1), "x", "", "larger", false},
 	} {
 		keys, err := ReadKeys(c.data, c.password, c.keyPassword)

@@ -74,15 +74,15 @@ func TestReadPEMKey(t *testing.T) {
 		"encrypted":            {ecLeaf, readTestdata(t, "encrypted.pem"), "the private key's file: the private key is encrypted, which is not supported in PEM files; decrypt it into a separate file with: openssl pkey"},
 		"encrypted as of old":  {join(ecLeaf, readTestdata(t, "encrypted-traditional.pem")), nil, "openssl pkey"},
 		"no key":               {join(leaf, ca), nil, "expected one private key, but found 0; the file contains: CERTIFICATE, CERTIFICATE"},
-		"two keys":             {join(leaf, pkcs8, sec1), nil, "there are 2"},
+		"two keys":             {join(leaf, pkcs8, sec1), nil, "found 2"},
 		"no certificate":       {pkcs8, nil, "the file contains no readable certificate, only: PRIVATE KEY"},
 		"another key":          {leaf, sec1, "does not match the private key"},
 		"DSA":                  {leaf, encodePEM("DSA PRIVATE KEY", nil), "of type 'DSA PRIVATE KEY'"},
 		"a damaged key":        {leaf, encodePEM("PRIVATE KEY", []byte("x")), "the private key cannot be read"},
 		"a damaged chain":      {join(leaf, encodePEM("CERTIFICATE", []byte("x")), pkcs8), nil, "the certificate in block 2 of the file"},
 		"a torn certificate":   {join(pkcs8, leaf, ca[:len(ca)/2]), nil, "of 3 blocks only 2 can be read"},
-		"JKS":                  {readTestdata(t, "rsa.jks"), nil, "it is a JKS keystore, not a PEM file: set its type to jks"},
-		"PKCS12":               {readTestdata(t, "rsa.p12"), nil, "it is a PKCS12 keystore, not a PEM file: set its type to pkcs12"},
+		"JKS":                  {readTestdata(t, "rsa.jks"), nil, "the file is a JKS keystore, not a PEM file: set its type to jks"},
+		"PKCS12":               {readTestdata(t, "rsa.p12"), nil, "the file is a PKCS12 keystore, not a PEM file: set its type to pkcs12"},
 		"DER":                  {fromStore[0].Certificate[0], nil, "the file is a DER certificate, not a PEM file"},
 		"DER as key":           {leaf, fromStore[0].Certificate[0], "the private key's file: the file is a DER certificate"},
 		"an empty file":        {nil, nil, "the file is empty"},
@@ -109,7 +109,7 @@ func TestReadPEMTrusted(t *testing.T) {
 		{append(bytes.Clone(bad), readTestdata(t, "trust.pem")...), 1, 1, ""},
 		{bad, 0, 0, "block 1 of the file"},
 		{readTestdata(t, "encrypted.pem"), 0, 0, "only: ENCRYPTED PRIVATE KEY"},
-		{readTestdata(t, "trust.jks"), 0, 0, "it is a JKS keystore"},
+		{readTestdata(t, "trust.jks"), 0, 0, "the file is a JKS keystore"},
 	} {
 		list, unread, err := ReadPEMTrusted(c.data)
 		if len(list) != c.names || len(unread) != c.unread || (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -30,7 +30,8 @@ func (p *parser) toUTF8(path string, raw []byte) ([]byte, error) {
 	table, err := htmlindex.Get(name)
 	if err != nil || table == encoding.Replacement {
 		return nil, &Error{File: path, Line: 1,
-			Err: unsupported.XMLForm.Errorf("unsupported encoding %s: save the file as UTF-8 and set that encoding in its XML declaration", name)}
+			Err: unsupported.XMLForm.Errorf(
+				"unsupported encoding %s: save the file as UTF-8 and set that encoding in its XML declaration", name)}
 	}
 	if table == unicode.UTF8 {
 		return raw, checkUTF8(path, raw)

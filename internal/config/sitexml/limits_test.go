@@ -57,9 +57,9 @@ func TestLimits(t *testing.T) {
 	}{
 		"12 MiB": {map[string]string{"site.xml": withEntities(byEntity, "&x;"+byInclude), "x.ent": large, "x.xml": "<a/>" + large}, ""},
 		"18 MiB": {map[string]string{"site.xml": withEntities(byEntity, "&x;"+byInclude) + large, "x.ent": large, "x.xml": "<a/>" + large},
-			"more than 16 MiB together"},
+			"total more than 16 MiB"},
 		"one file three times": {map[string]string{"site.xml": withEntities("", strings.Repeat(byInclude, 3)), "x.xml": "<a/>" + large},
-			"more than 16 MiB together"},
+			"total more than 16 MiB"},
 		"tenfold":                 {map[string]string{"site.xml": withEntities(tenfold, "&e9;")}, "more than 100000 times"},
 		"tenfold in an attribute": {map[string]string{"site.xml": withEntities(tenfold, "<property name='&e9;'/>")}, "more than 100000 times"},
 		"32 deep":                 {chain(32), ""},
@@ -119,7 +119,7 @@ func TestRepeatedTextCountsTowardTheLimit(t *testing.T) {
 		"a long address": withEntities(longAddress, ""),
 	} {
 		_, err := readSite(t, map[string]string{"site.xml": text})
-		if !strings.Contains(fmt.Sprint(err), "more than 16 MiB together") {
+		if !strings.Contains(fmt.Sprint(err), "total more than 16 MiB") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -99,7 +99,8 @@ func (e *Exporter) reload() {
 	}
 	if err := e.load(); err != nil {
 		e.failedReloads++
-		e.log.LogCause(slog.LevelWarn, "reload", err.Error(), "cannot reload the JMX exporter's rules: the old rules stay in use", "error", err)
+		e.log.LogCause(slog.LevelWarn, "reload", err.Error(), "cannot reload the JMX exporter's rules: the old rules stay in use",
+			"error", err)
 		return
 	}
 	e.reloads++

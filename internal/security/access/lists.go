@@ -42,8 +42,8 @@ func (a *rpcAccess) reload(s *hadoopconf.JournalNode) error {
 	hosts = hosts.resolve(context.Background(), names)
 	for name, host := range hosts {
 		if host.err != nil && len(host.addresses) > 0 {
-			a.log.Warn("cannot resolve a host in an access list: its previous addresses stay in use", "host", name, "addresses", host.addresses,
-				"error", host.err)
+			a.log.Warn("cannot resolve a host in an access list: its previous addresses stay in use", "host", name,
+				"addresses", host.addresses, "error", host.err)
 		}
 	}
 	lists, err := a.parseLists(s, hosts, func(list hadoopconf.Setting, host string, err error) {
