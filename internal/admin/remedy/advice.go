@@ -39,6 +39,8 @@ type Step struct {
 	Note    string `json:"note,omitempty"`
 	// Chained is set if the command may run only after the previous one has succeeded.
 	Chained bool `json:"-"`
+	// needsDir is set if the step asks the operator to fill in a node's edits directory.
+	needsDir bool
 }
 
 // A Question is a decision that is left to the operator.

@@ -118,8 +118,10 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 		return a.activate()
 	case diagnose.NoStandby:
 		return a.forNoStandby()
+	case diagnose.UndependableNodes, diagnose.DegradedNodes:
+		return a.forNodes(f.Nodes)
 	}
-	return a.forNodes(f.Nodes)
+	return Advice{}
 }
 
 // RestartBackup is the last step in undoing a format.

@@ -19,7 +19,7 @@ const editsDirPlaceholder = "EDITS_DIR"
 
 // NeedsDirs reports whether the steps have a placeholder that Facts.Dirs could fill.
 func (a Advice) NeedsDirs() bool {
-	return slices.ContainsFunc(a.Next, func(step Step) bool { return strings.Contains(step.Note, editsDirPlaceholder) })
+	return slices.ContainsFunc(a.Next, func(step Step) bool { return step.needsDir })
 }
 
 // onNodes returns the steps that apply a remedy to the nodes.
@@ -174,10 +174,12 @@ func hasPlaceholder(step Step) bool {
 	return strings.Contains(step.Command+step.Note, editsDirPlaceholder)
 }
 
+// explainPlaceholder sets needsDir and adds an explanation to the note if the step contains editsDirPlaceholder.
 func explainPlaceholder(step Step) Step {
 	const explanation = editsDirPlaceholder + ": the node's dfs.journalnode.edits.dir, which it has not reported"
 	if hasPlaceholder(step) {
 		step.Note = strings.TrimPrefix(step.Note+". "+explanation, ". ")
+		step.needsDir = true
 	}
 	return step
 }
