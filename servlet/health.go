@@ -244,7 +244,7 @@ func (h Health) AllFaults() (list fault.List) {
 		list = append(list, fault.NoTicket.Errorf("no Kerberos ticket: %s", h.LoginError))
 	}
 	for _, d := range h.FailedDownloads() {
-		list = append(list, fault.NoDownloads.Errorf("no downloads from %s: %s", d.Node, d.Error))
+		list = append(list, fault.NoDownloads.Errorf("cannot download segments from %s: %s", d.Node, d.Error))
 	}
 	return list
 }

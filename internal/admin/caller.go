@@ -45,7 +45,7 @@ func NewCaller(conf *hadoopconf.Configuration) (*Caller, error) {
 	if !strings.EqualFold(s.Get("hadoop.security.authentication"), "kerberos") {
 		user, err := outgoing.SimpleUser()
 		if err != nil {
-			return nil, fmt.Errorf("set HADOOP_USER_NAME: %w", err)
+			return nil, fmt.Errorf("cannot determine the user name; set HADOOP_USER_NAME: %w", err)
 		}
 		return &Caller{User: user, conf: conf}, s.Err
 	}

@@ -133,7 +133,7 @@ func (c *Cluster) queryNameNode(ctx context.Context, n *NameNode) {
 		n.State = state
 		err = c.queryNameNodeDetails(ctx, n)
 	default:
-		err = fmt.Errorf("its state is %.40q", state)
+		err = fmt.Errorf("it reports the unexpected HA state %.40q", state)
 	}
 	wg.Wait()
 	n.Listens = rpcErr == nil
@@ -146,7 +146,7 @@ func (c *Cluster) queryNameNode(ctx context.Context, n *NameNode) {
 		err = rpcErr
 	case rpcErr == nil:
 		n.Unreachable = timedOut // The kernel accepts connections for a frozen process too.
-		err = fmt.Errorf("its RPC port is open, but: %w", err)
+		err = fmt.Errorf("its RPC port is open, but the HTTP query failed: %w", err)
 	default:
 		op, isNetworkError := errors.AsType[*net.OpError](err)
 		n.Unreachable = timedOut || (isNetworkError && op.Op == "dial")
@@ -210,7 +210,7 @@ func (c *Cluster) queryNameNodeDetails(ctx context.Context, n *NameNode) error {
 	}
 	if errs[1] == nil {
 		if err := json.Unmarshal([]byte(transactions), &info); err != nil {
-			errs[1] = fmt.Errorf("%s/jmx has %.80q as JournalTransactionInfo", n.URL, transactions)
+			errs[1] = fmt.Errorf("%s/jmx returned an invalid JournalTransactionInfo: %.80q", n.URL, transactions)
 		}
 	}
 	n.LastTxID = info.LastAppliedOrWrittenTxID

@@ -99,7 +99,7 @@ func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Names
 const WhoMayReadEdits = "on a secure cluster only the HDFS superuser may read edits. That is the user to whom " +
 	"hadoop.security.auth_to_local maps dfs.journalnode.kerberos.principal, usually hdfs, and not any member of the superuser group"
 
-var errGarbledClusterID = errors.New("its error message has lost non-ASCII characters of the cluster ID")
+var errGarbledClusterID = errors.New("the node's response has '?' in place of non-ASCII characters in the cluster ID")
 
 // probeNamespace learns a journal's namespace by requesting /getJournal with a deliberately wrong one. The node
 // names its own namespace in the error response, and logs a warning

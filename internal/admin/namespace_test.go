@@ -47,7 +47,7 @@ func TestNamespaceWithoutRPC(t *testing.T) {
 		"no message, but in JMX":  {node: &fakeNode{refusal: "Forbidden", published: published}},
 		"garbled, but in JMX":     {node: &fakeNode{refusal: garbled, published: published}},
 		"garbled, own NameNode":   {node: &fakeNode{refusal: garbled}, nameNodeCluster: "Zürich"},
-		"garbled, other NameNode": {node: &fakeNode{refusal: garbled}, nameNodeCluster: "Bern", err: "lost non-ASCII characters"},
+		"garbled, other NameNode": {node: &fakeNode{refusal: garbled}, nameNodeCluster: "Bern", err: "in place of non-ASCII characters"},
 	} {
 		runWithFakeClock(t, name, func(t *testing.T) {
 			test.node.version = want.version().StorageInfo

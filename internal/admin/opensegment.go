@@ -144,7 +144,7 @@ func (o *OpenSegment) Read(ctx context.Context, q Quorum, w io.Writer) error {
 
 // errFileMismatch indicates that one node's file does not match what was read earlier. Unlike ErrOtherHistory, it may
 // mean merely that the file is corrupt.
-var errFileMismatch = errors.New("its file does not continue what was read before")
+var errFileMismatch = errors.New("the node's in-progress segment does not match the transactions read earlier")
 
 // summarizeErrors returns ErrOtherHistory, wrapped, if a majority of the nodes failed with errFileMismatch. Otherwise
 // it returns the first non-nil error in errs, if any.

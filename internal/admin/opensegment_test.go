@@ -258,7 +258,7 @@ func TestOpenSegmentWithUnequalCopies(t *testing.T) {
 		"failure":                {true, 5, []servedCopy{two, two, fails}, two, "returned 500"},
 		"a txid is skipped":      {true, 5, []servedCopy{gap, two, two}, two, "out of order"},
 		"a majority is intact":   {true, 5, []servedCopy{gap, upTo(5), upTo(5)}, upTo(5), ""},
-		"one was replaced":       {true, 5, []servedCopy{other, two, two}, two, "does not continue"},
+		"one was replaced":       {true, 5, []servedCopy{other, two, two}, two, "does not match"},
 		"two were replaced":      {true, 5, []servedCopy{other, other, two}, two, admin.ErrOtherHistory.Error()},
 	} {
 		t.Run(name, func(t *testing.T) {

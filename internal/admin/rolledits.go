@@ -52,7 +52,7 @@ func (c *Cluster) caller() (*Caller, error) {
 
 func (c *Cluster) superuserAdvice() string {
 	if c.Settings.Security.Kerberos {
-		return "run kinit as an HDFS superuser, and this command again"
+		return "run kinit as an HDFS superuser, then run this command again"
 	}
 	return "run this command as an HDFS superuser, or name one in HADOOP_USER_NAME"
 }

@@ -107,7 +107,8 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 		}
 		n := NameNode{ID: id, Nameservice: ns, Address: RPCAddress(text), State: NameNodeUnknown}
 		if n.Host() == "" {
-			return nil, cmp.Or(s.Err, fmt.Errorf("%s names no host", strings.TrimRight("dfs.namenode.rpc-address."+ns+"."+id, ".")))
+			return nil, cmp.Or(s.Err, fmt.Errorf("%s is not set, or has no host name",
+				strings.TrimRight("dfs.namenode.rpc-address."+ns+"."+id, ".")))
 		}
 		n.URL = protocol + "://" + hostPort(s.Get("dfs.namenode."+protocol+"-address", ns, id), n.Host(), port)
 		n.AutomaticFailover = id != "" && strings.EqualFold(s.Get("dfs.ha.automatic-failover.enabled", ns, id), "true")

@@ -29,12 +29,12 @@ func TestConfiguredNameNodes(t *testing.T) {
 		"dfs.http.policy HTTPS_ONLY":                           "https://h1:9871",
 		"dfs.namenode.http-address 0.0.0.0:7":                  "http://h1:7 http://[::1]:7",
 		"dfs.namenode.http-address.ns1.b web:80":               "http://h1:9870 http://web:80",
-		"dfs.ha.namenodes.ns1 a,c":                             "dfs.namenode.rpc-address.ns1.c names no host",
+		"dfs.ha.namenodes.ns1 a,c":                             "dfs.namenode.rpc-address.ns1.c is not set, or has no host name",
 		"dfs.nameservices x,y":                                 "-D dfs.nameservice.id",
 		"dfs.ha.namenodes.ns1 , fs.defaultFS hdfs://ns1":       "dfs.ha.namenodes.ns1 is not set",
 		single + "dfs.namenode.rpc-address.ns1 one:1":          "<nil> http://one:9870",
 		single + "dfs.nameservices , fs.defaultFS hdfs://one/": "<nil> http://one:9870",
-		single + "fs.defaultFS viewfs://all":                   "dfs.namenode.rpc-address.ns1 names no host",
+		single + "fs.defaultFS viewfs://all":                   "dfs.namenode.rpc-address.ns1 is not set, or has no host name",
 	} {
 		c := openSite(t, strings.Fields("dfs.namenode.rpc-address.ns1.a h1:1 dfs.namenode.rpc-address.ns1.b [::1]:2 "+keys)...)
 		all, err := c.ConfiguredNameNodes(c.Journals[0])

@@ -27,7 +27,7 @@ func (o Options) checkStartDir(s *hadoopconf.JournalNode, fsys vfs.FS, log *slog
 			why = " (" + cause.Error() + ")"
 		}
 		return fmt.Errorf("%s = '%s': %w%s; %s", startDirKey(s), dir, err, why,
-			mounts.Remedy(err, dir, "name a directory that this user may create and write"))
+			mounts.Remedy(err, dir, "use a directory that this user can create and write to"))
 	}
 	o.CheckFileSystem(fsys, dir, log)
 	return nil

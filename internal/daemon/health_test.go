@@ -336,7 +336,7 @@ func TestHealthListsRequestsForUnknownJournals(t *testing.T) {
 	if h := getHealth(t, n.webURL); h.Status != "ok" || len(h.Journals) != 0 || len(h.Asked) != 16 {
 		t.Errorf("%+v", h)
 	}
-	if yes, reason := getInQuorum(t, n.webURL); yes || !strings.Contains(reason, "127.0.0.1 wants to write journal unknown39") {
+	if yes, reason := getInQuorum(t, n.webURL); yes || !strings.Contains(reason, "127.0.0.1 tried to write to journal unknown39") {
 		t.Error(reason)
 	}
 }

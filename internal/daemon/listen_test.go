@@ -84,5 +84,5 @@ func TestEphemeralPortsAreAdvertised(t *testing.T) {
 // TestUnreachableIsLogged: a node logs a warning if it is known by an IPv6 address but listens only on IPv4.
 func TestUnreachableIsLogged(t *testing.T) {
 	n := startNodeOn(t, vfs.OS(), nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", "[::1]:0", "dfs.journalnode.rpc-bind-host", "0.0.0.0"))
-	n.log.Await(t, nil, 1, "the node cannot be reached by its name", "rpc-bind-host")
+	n.log.Await(t, nil, 1, "the node cannot be reached by its host name", "rpc-bind-host")
 }

@@ -69,7 +69,7 @@ func serveCommand(command string, handle func(request io.Reader) error, log *slo
 				time.Sleep(time.Second)
 				continue
 			}
-			response := "only root and the node's own user may do that"
+			response := "only root and the JournalNode's user may run this command"
 			client, err := peerCredentials(c)
 			authorized := err == nil && (client.Uid == 0 || int(client.Uid) == os.Geteuid())
 			if authorized {
@@ -96,7 +96,7 @@ func (r CommandError) Error() string { return string(r) }
 
 // ErrNoSocket indicates that a process has no control socket for a command, for example because it is an older release
 // or not a gojn node.
-var ErrNoSocket = errors.New("it takes no such requests")
+var ErrNoSocket = errors.New("no control socket for this command")
 
 // Reload makes the node with the given process ID reload its configuration, as SIGHUP does, and waits for the result.
 func Reload(ctx context.Context, pid int) error { return sendCommand(ctx, "reload", pid, nil) }

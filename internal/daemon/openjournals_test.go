@@ -42,7 +42,7 @@ func TestStartsDespiteHungDisk(t *testing.T) {
 		t.Errorf("log:\n%s", log.Text())
 	}
 	addresses := "; RPC " + d.rpcAddr.String() + ", HTTP " + strings.TrimPrefix(d.webURL, "http://")
-	output := m.ReadUntil("STATUS=1 journal: ns2; outside the active NameNode's segment: ns2; waiting for the disk of " + bad + addresses)
+	output := m.ReadUntil("STATUS=1 journal: ns2; not receiving edits: ns2; waiting for the disk of " + bad + addresses)
 	if !strings.Contains(strings.Join(output, "\n"), "READY=1\n") {
 		t.Errorf("%q", output)
 	}
@@ -52,7 +52,7 @@ func TestStartsDespiteHungDisk(t *testing.T) {
 	}
 	c.Close()
 	g.release()
-	m.ReadUntil("STATUS=2 journals: ns1, ns2; outside the active NameNode's segment: ns1, ns2" + addresses)
+	m.ReadUntil("STATUS=2 journals: ns1, ns2; not receiving edits: ns1, ns2" + addresses)
 	d.stop(logging.NewLogger(log), nil)
 	m.ReadUntil("STOPPING=1")
 }

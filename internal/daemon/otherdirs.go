@@ -247,7 +247,7 @@ type dirConflict struct {
 func (v *dirSurvey) conflicts(other hadoopconf.OtherDir, ids []string) (conflicts []dirConflict) {
 	dir := filepath.Clean(other.Dir)
 	contents := v.listings[dir]
-	where := fmt.Sprintf("%s, which Java's node of Hadoop %s uses with these site files", dir, other.Releases)
+	where := fmt.Sprintf("%s, which the Java JournalNode of Hadoop %s uses with these site files", dir, other.Releases)
 	for _, jid := range slices.Sorted(maps.Keys(contents.journals)) {
 		selected := len(ids) == 0 || slices.Contains(ids, jid)
 		if !selected || v.sameDirAsAny(dir, v.ownDirs(jid)) {
@@ -285,7 +285,7 @@ func (v *dirSurvey) conflicts(other hadoopconf.OtherDir, ids []string) (conflict
 		// access it, a Java JournalNode running as this user could not have stored journals there either.
 		foreign := other.ByDefault && errors.Is(contents.err, fs.ErrPermission)
 		text := fmt.Sprintf("the journals may be in %s, and not in %s, which gojn uses; "+
-			"it cannot be read (%v): make it readable, or %s",
+			"the first directory cannot be read (%v): make it readable, or %s",
 			where, strings.Join(used, " or "), contents.err, v.remedy(other, ""))
 		conflicts = append(conflicts, dirConflict{text: text, dataMissing: mayLackEdits && !foreign})
 	}

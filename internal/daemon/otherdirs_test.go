@@ -82,8 +82,9 @@ func TestCheckEditsDirs(t *testing.T) {
 	}{
 		{name: "a fresh site", want: "fine"},
 		{name: "only its own", files: journalFiles("~/ns1"), want: "fine"},
-		{name: "only the other", files: journalFiles("/core/ns1"), want: "refused: journal ns1 is in /core, which Java's node of Hadoop 2.7 or 2.8 " +
-			"uses with these site files, and was not found in /tmp/hadoop/dfs/journalnode, which gojn uses: set gojn.compat.release"},
+		{name: "only the other", files: journalFiles("/core/ns1"),
+			want: "refused: journal ns1 is in /core, which the Java JournalNode of Hadoop 2.7 or 2.8 " +
+				"uses with these site files, and was not found in /tmp/hadoop/dfs/journalnode, which gojn uses: set gojn.compat.release"},
 		{name: "the other is only formatted", files: emptyJournalFiles("/core/ns1"), want: "refused"},
 		{name: "the other is being upgraded", files: "/core/ns1/previous.tmp/VERSION", want: "refused"},
 		{name: "the other is a NameNode's", files: "/core/nn/current/VERSION /core/nn/current/seen_txid /core/nn/current/fsimage_0 /core/a", want: "fine"},

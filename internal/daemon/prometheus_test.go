@@ -60,7 +60,7 @@ func TestMetricsEndpoint(t *testing.T) {
 	n.log.Await(t, nil, 1, "a call has not ended yet", "jid=ns1", "op=journal")
 	disk.release()
 	nodetest.Must(t, <-done)
-	n.log.Await(t, nil, 1, "the call that took long has ended")
+	n.log.Await(t, nil, 1, "the slow call has finished")
 	want(`gojn_journal_running_call_seconds{journal="ns1"} 0` + "\n")
 }
 

@@ -131,7 +131,7 @@ func TestACLsReloadWhenFilesChange(t *testing.T) {
 		may("hdfs", false)
 	}
 	may("ann", false)
-	log.Await(t, nil, 1, "its last values stay", included)
+	log.Await(t, nil, 1, "its previous settings remain", included)
 	nodetest.WriteFile(t, nested, nodetest.SiteXML(map[string]string{nodetest.QJournalACL: "nn"}))
 	tick()
 	tick()

@@ -192,7 +192,7 @@ func runUntilSignal(
 	started(d)
 	select {
 	case err := <-d.serverErrors:
-		log.Error("a server has failed: the node stops", "error", err)
+		log.Error("the RPC or HTTP server has failed: shutting down", "error", err)
 		d.stop(log, signals)
 		return 1, nil
 	case s := <-signals:

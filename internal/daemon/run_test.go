@@ -269,7 +269,7 @@ func TestServerFailureStopsNode(t *testing.T) {
 	if err != nil || code != 1 {
 		t.Errorf("exit code %d, %v", code, err)
 	}
-	if len(log.Matching("level=ERROR", "a server has failed", "on fire")) != 1 {
+	if len(log.Matching("level=ERROR", "server has failed", "on fire")) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}
 }

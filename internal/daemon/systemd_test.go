@@ -84,7 +84,7 @@ func TestReadyWhileADiskHangs(t *testing.T) {
 	}
 	other.Close()
 	nodetest.Must(t, nodetest.Dial(t, d.rpcAddr.String(), "ns2").Format()) // forces a status change even if ns0 was already open
-	m.ReadUntil("STATUS=2 journals: ns0, ns2; outside the active NameNode's segment: ns0, ns2; waiting for the disk of ns1" + addresses)
+	m.ReadUntil("STATUS=2 journals: ns0, ns2; not receiving edits: ns0, ns2; waiting for the disk of ns1" + addresses)
 	if resp, body := nodetest.Get(t, d.webURL+"/health"); resp.StatusCode != 200 {
 		t.Errorf("health of a start that is young: %s %s", resp.Status, body)
 	}
@@ -94,7 +94,7 @@ func TestReadyWhileADiskHangs(t *testing.T) {
 		t.Errorf("health while ns1 does not open: %s %s", resp.Status, body)
 	}
 	g.release()
-	m.ReadUntil("STATUS=3 journals: ns0, ns1, ns2; outside the active NameNode's segment: ns0, ns1, ns2" + addresses)
+	m.ReadUntil("STATUS=3 journals: ns0, ns1, ns2; not receiving edits: ns0, ns1, ns2" + addresses)
 	if resp, body := nodetest.Get(t, d.webURL+"/health"); resp.StatusCode != 200 {
 		t.Errorf("health when all are open: %s %s", resp.Status, body)
 	}

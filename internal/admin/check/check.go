@@ -201,13 +201,13 @@ func (c *checker) findings() (all []Finding) {
 		list := slices.Clone(s.list)
 		if !s.done {
 			list = append(list, Finding{Subject: s.name, Verdict: Failed,
-				Text: fmt.Sprintf("no answer within %v: look for a hung disk or DNS server", runTimeout)})
+				Text: fmt.Sprintf("the check did not finish within %v: look for a hung disk or DNS server", runTimeout)})
 		}
 		s.mu.Unlock()
 		for _, f := range list {
 			if s.unconfigured && f.Verdict == Failed {
 				f.Verdict = Warning
-				f.Text = "it is not in the configuration; if a NameNode uses it: " + f.Text
+				f.Text = "this journal is not in the configuration; if a NameNode uses it: " + f.Text
 			}
 			all = append(all, f)
 		}

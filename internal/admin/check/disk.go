@@ -97,7 +97,7 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 	neededPerJournal := uint64(reserve.DefaultSize.Promises + reserve.DefaultSize.Segment + editlog.PreallocateSize)
 	switch {
 	case info.FreeBytes < uint64(max(journals, 1))*neededPerJournal:
-		full := fault.DiskFull.Errorf("only %s is free, too little for a segment and the reserve of each journal", free)
+		full := fault.DiskFull.Errorf("only %s is free, too little for a segment and the reserved space of each journal", free)
 		s.add(Failed, full.WithRemedy(dir+"/journal"))
 	case selfwatch.LowOnSpace(info):
 		s.addf(Warning, "only %s and %d inodes are free: free up space", free, info.FreeInodes)
@@ -152,7 +152,7 @@ func probeDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 		err = errors.Join(second.Lock(), second.Close())
 	}
 	if !errors.Is(err, vfs.ErrLocked) {
-		return 0, errors.Join(errors.New("file locking does not keep a second node out"), err)
+		return 0, errors.Join(errors.New("file locking does not work: a second JournalNode could use the same directory"), err)
 	}
 	if _, err := f.WriteAt(make([]byte, 4096), 0); err != nil {
 		return 0, err
@@ -170,8 +170,7 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 		return
 	}
 	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {
-		s.addf(Warning, "an HDFS upgrade is not finalized: finalize it or roll it back first, "+
-			"so that only one thing changes")
+		s.addf(Warning, "an HDFS upgrade is not finalized: finalize it or roll it back before you switch to gojn")
 	}
 	reading, cancel := context.WithTimeout(ctx, segmentReadTimeout)
 	defer cancel()
@@ -197,7 +196,7 @@ func ownershipRemedy(root string) string {
 		return "run the check as the service user, to whom all files must belong: chown -R USER " + shell.Quote(root+"/")
 	}
 	command := fmt.Sprintf("chown -R %d %s", os.Geteuid(), shell.Quote(root+"/"))
-	return "all files must belong to the service user, and permit that user's access: run " + shell.Cite(command) + " as root"
+	return "all files must belong to the service user, and be accessible to that user: run " + shell.Cite(command) + " as root"
 }
 
 // checkPermissions verifies that the current user has the permissions that a node needs on everything under root. It

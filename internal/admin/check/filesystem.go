@@ -9,13 +9,13 @@ import (
 
 // Each of these texts explains why a file system is unsafe for edits, and suggests a remedy.
 const (
-	cautionInMemory  = "it is in memory and is gone with a reboot: name a directory on a disk"
-	cautionContainer = "it goes with its container, and a container can be set up so that it syncs nothing: mount a volume there"
-	cautionNetwork   = "a sync is as good as its server's (an NFS export needs the option sync): name a directory on a local disk"
-	cautionFUSE      = "a sync is as good as the program that serves it: name a directory on a local disk"
-	cautionFAT       = "a power cut can damage its directories, and it has no hard links, which an upgrade of HDFS needs: " +
-		"use ext4 or XFS"
-	cautionStacked = "what it could not write stays in a cache below it, where no check finds that it is not on the disk: " +
+	cautionInMemory  = "this file system is in memory, so a reboot erases the edits: use a directory on a disk"
+	cautionContainer = "this file system is deleted with its container, and may be set up to ignore syncs: mount a volume for the edits"
+	cautionNetwork   = "the file server might not write synced edits to disk (an NFS export needs the sync option): " +
+		"use a directory on a local disk"
+	cautionFUSE    = "the FUSE program might not write synced edits to disk: use a directory on a local disk"
+	cautionFAT     = "a power failure can corrupt this file system, and it lacks the hard links that an HDFS upgrade needs: use ext4 or XFS"
+	cautionStacked = "after a failed write, the underlying file system's cache can hide that edits are missing from the disk: " +
 		"use ext4 or XFS"
 )
 

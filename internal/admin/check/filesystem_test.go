@@ -11,8 +11,8 @@ import (
 // TestFileSystemCautions: each unsafe file system gets one warning with its own explanation, and a safe one gets none.
 func TestFileSystemCautions(t *testing.T) {
 	for kind, words := range map[string]string{
-		"tmpfs": "gone with a reboot", "ramfs": "gone with a reboot", "overlay": "mount a volume", "aufs": "mount a volume",
-		"nfs": "option sync", "cifs": "local disk", "smb": "local disk", "afs": "local disk", "9p": "local disk",
+		"tmpfs": "a reboot erases", "ramfs": "a reboot erases", "overlay": "mount a volume", "aufs": "mount a volume",
+		"nfs": "sync option", "cifs": "local disk", "smb": "local disk", "afs": "local disk", "9p": "local disk",
 		"vboxsf": "local disk", "fuse": "local disk", "vfat": "hard links", "exfat": "hard links", "ecryptfs": "use ext4 or XFS",
 		"ext4": "", "xfs": "", "btrfs": "", "zfs": "", "f2fs": "", "0x1234": "",
 	} {

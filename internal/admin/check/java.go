@@ -51,7 +51,7 @@ func (c *checker) compareWithJava(ctx context.Context, s *subject) {
 	c.compareUser(s, r)
 	c.compareJVM(s, r)
 	if r.config == nil {
-		s.addf(Warning, "the configuration of the Java JournalNode was not compared, as %v: "+
+		s.addf(Warning, "the configuration of the Java JournalNode was not compared, because %v: "+
 			"compare its /conf with gojn's site files", r.configErr)
 		c.compareOpenJournals(s, r)
 		return
@@ -103,7 +103,7 @@ func (c *checker) reportNoJavaNode(s *subject, r *runningNode) {
 			dir = " and the site files in " + conf
 		}
 		s.addf(Warning, "the Java JournalNode with pid %d%s was not compared, "+
-			"as nothing shows that it has this node's ports or directory: "+
+			"because it does not appear to use this node's ports or directory: "+
 			"if gojn is to replace it, run the check with its user, site files and arguments", p.PID, dir)
 	}
 }
@@ -279,7 +279,7 @@ func (c *checker) compareAddresses(ctx context.Context, s *subject, r *runningNo
 			s.addf(verdict, "gojn would serve %s on %s, and the Java JournalNode listens on %s: "+
 				"set %s-address to the same value", strings.ToUpper(p.Server), own, joinAddresses(theirs), key)
 		case own.Addr() != theirs[i].Addr(): // one address is a wildcard; unlike 0.0.0.0, :: also accepts IPv6
-			s.addf(Warning, "gojn would serve %s on %s, and the Java JournalNode does on %s: set %s-bind-host to %s",
+			s.addf(Warning, "gojn would serve %s on %s, and the Java JournalNode serves it on %s: set %s-bind-host to %s",
 				strings.ToUpper(p.Server), own, theirs[i], key, theirs[i].Addr())
 		}
 	}
@@ -380,12 +380,13 @@ func (c *checker) compareJVM(s *subject, r *runningNode) {
 			own = cmp.Or(c.Conf.System[name], "hadoop-policy.xml")
 		}
 		if theirs[name] != "" && theirs[name] != own {
-			s.addf(Warning, "only the Java JournalNode has this -D%s: %s", name, remedyPassToGojn)
+			s.addf(Warning, "the Java JournalNode has a value for -D%s that gojn would not have: %s", name, remedyPassToGojn)
 		}
 	}
 	const password = "HADOOP_CREDSTORE_PASSWORD"
 	if p := r.process; p != nil && p.Environment[password] != "" && p.Environment[password] != os.Getenv(password) {
-		s.addf(Warning, "only the Java JournalNode has this %s in its environment: %s", password, remedyPassToGojn)
+		s.addf(Warning, "the Java JournalNode has a value for %s in its environment that gojn would not have: %s",
+			password, remedyPassToGojn)
 	}
 	if !c.settings.Security.Kerberos {
 		return

@@ -28,7 +28,7 @@ func (c *checker) checkMonitoring(ctx context.Context, s *subject) {
 		r.checkPort(ctx, s, Warning, hadoopconf.SocketAddress{Host: e.Host, Port: e.Port})
 		served = append(served, e.Port)
 		if len(s.findings()) == before {
-			s.okf("port %d is served in place of jmx_exporter, with the rules of %s", e.Port, e.File)
+			s.okf("gojn serves port %d in place of jmx_exporter, with the rules of %s", e.Port, e.File)
 		}
 	})
 	c.checkOutputsWritable(s)

@@ -45,7 +45,7 @@ func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.
 	}
 	names := listen.OwnNames(ctx, c.settings, others)
 	if hosts, certain := others.OwnHosts(ctx); len(hosts) > 0 && !certain {
-		s.addf(Warning, "none of %s is this machine with the port %d: "+
+		s.addf(Warning, "none of the configured JournalNodes (%s) matches this machine and port %d: "+
 			"correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, unless you use NAT",
 			strings.Join(hosts, ", "), c.settings.RPC.Address.Port)
 	}
@@ -187,7 +187,7 @@ func (c *checker) checkJournalExists(ctx context.Context, s *subject, others *pe
 		has = err == nil
 	}
 	if has {
-		s.addf(Failed, "the node that runs here has this journal, and no edits directory has it: "+
+		s.addf(Failed, "the JournalNode running here has this journal, but none of the configured edits directories contains it: "+
 			"run the check with that node's dfs.journalnode.edits.dir, which may be on its command line")
 	} else {
 		s.addf(Warning, "this node does not have the journal: "+
@@ -234,7 +234,7 @@ func (c *checker) checkPeer(
 		return
 	case remote != nil && c.settings.Security.Kerberos && isUnknownProtocol(remote):
 		s.unexaminedf("a secure Java JournalNode of 2.x accepts only NameNodes, so no download was tried: " +
-			"it cannot be a source for repairs until it is replaced too")
+			"it cannot be a source for repairs until it runs gojn too")
 		c.startVersionCheck(ctx, nil, "", peer, j)
 		warnIfLeftOut()
 		return
@@ -248,7 +248,8 @@ func (c *checker) checkPeer(
 	c.startVersionCheck(ctx, others, state.URL, peer, j)
 	what, err := tryDownload(ctx, others, fetcher, peer, j, state.URL)
 	if err != nil {
-		s.addf(Failed, "%v; a failover may need that: correct its HTTP port, the certificate or the ticket", err)
+		s.addf(Failed, "%v; a failover may need downloads from that node: "+
+			"check its HTTP port, the TLS certificate and the Kerberos ticket", err)
 		return
 	}
 	warned := warnIfLeftOut()

@@ -260,7 +260,7 @@ func (c *checker) queryHTTP(ctx context.Context, r *runningNode, name string, at
 	// If the sockets of the process cannot be inspected, the port may belong to another node on this machine.
 	if r.httpInfo != nil && p != nil && p.InspectErr != nil && r.httpInfo.PID != p.PID {
 		r.httpInfo = nil
-		r.httpErr = errors.New("another node answers at " + client.URL)
+		r.httpErr = errors.New("a different JournalNode responds at " + client.URL)
 	}
 	if r.httpInfo != nil {
 		r.httpAddr = l.Address

@@ -78,7 +78,7 @@ func (c *checker) peerHTTPClient(ctx context.Context, base string, peer peers.Pe
 	}
 	found, err := web.Bean(ctx, "RpcActivityForPort"+strconv.Itoa(peer.Port), &struct{}{})
 	if err == nil && !found {
-		err = fmt.Errorf("another node answers at %s", web.URL)
+		err = fmt.Errorf("a different JournalNode responds at %s", web.URL)
 	}
 	return web, err
 }
@@ -94,7 +94,7 @@ func compareVersions(s *subject, own, theirs quorum.Version, err error) {
 		return
 	}
 	if drift := own.Drift(theirs); drift != "" {
-		s.addf(Warning, "this node has %s as that one: %s", drift, admin.DriftRemedy)
+		s.addf(Warning, "this node's VERSION differs from that node's (%s): %s", drift, admin.DriftRemedy)
 	}
 	switch {
 	case theirs.NamespaceID == 0:
@@ -109,4 +109,4 @@ func compareVersions(s *subject, own, theirs quorum.Version, err error) {
 	}
 }
 
-var errNoVersion = errors.New("it has just lost the journal")
+var errNoVersion = errors.New("the journal is no longer formatted there")

@@ -22,7 +22,8 @@ func warnOfUnusedVolume(editsDir string, log *slog.Logger) {
 	}
 	for _, dir := range otherImagesEditsDirs {
 		if isMountPoint(dir) {
-			log.Warn("a volume for edits is mounted and not used; set dfs.journalnode.edits.dir", "volume", dir, "dir", editsDir)
+			log.Warn("a volume for edits is mounted but not used; set dfs.journalnode.edits.dir to that volume",
+				"volume", dir, "dir", editsDir)
 		}
 	}
 }

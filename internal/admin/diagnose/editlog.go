@@ -89,7 +89,7 @@ func (d Diagnosis) loss(standbys ...admin.NameNode) quorum.Loss {
 }
 
 func describeLoss(l quorum.Loss) string {
-	const warning = "Do not start a NameNode: they are a majority, and it could continue without acknowledged edits"
+	const warning = "Do not start a NameNode: these nodes are a majority, so it could become active with acknowledged edits missing"
 	nodes := joinNames(l.Nodes)
 	holders := "no reachable node has them"
 	if len(l.Holders) > 0 {

@@ -22,7 +22,7 @@ func findFormat(d Diagnosis) []Finding {
 	f := Finding{Undo: plan}
 	switch {
 	case len(plan.Left) > 0 && d.Count(Node.HasUndoneFormat) == 0:
-		return f.describe("a format has reached only %s", joinNames(plan.Left))
+		return f.describe("the journal was reformatted on only some nodes: %s", joinNames(plan.Left))
 	case len(plan.Left) > 0:
 		verb := english.PluralWord(len(plan.Left), "is", "are")
 		return f.describe("the format is undone on %s; %s %s left", joinNames(plan.Done), joinNames(plan.Left), verb)
@@ -83,7 +83,8 @@ func findAllWiped(d Diagnosis) []Finding {
 	if wiped == 0 || wiped+blank < len(d.Nodes) || blank >= d.Majority {
 		return nil
 	}
-	return Finding{}.describe("too few nodes vote, and none has had an active NameNode: the directories are new, or all were lost")
+	return Finding{}.describe("too few nodes can vote in a failover, and none has a record of an active NameNode: " +
+		"the directories are new, or all were lost")
 }
 
 func findForeignNameNode(d Diagnosis) []Finding {

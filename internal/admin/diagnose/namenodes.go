@@ -103,7 +103,7 @@ func (d Diagnosis) discarded() []storage.Discarded {
 // marked as transient, because the NameNodes respond at different moments, and a normal failover in between looks the
 // same.
 func findDeposed(d Diagnosis) []Finding {
-	const effect = ": only the later one can write, and the other serves stale data until it tries to write"
+	const effect = ": only the one that became active last can write, and the other serves stale data until it tries to write"
 	active := d.NameNodesIn(admin.NameNodeActive)
 	if len(active) == 0 {
 		return nil

@@ -126,9 +126,9 @@ func (n *Node) addRelativeFaults(namespace admin.Namespace, loss quorum.Loss) {
 		add(fault.OtherCluster, "has the VERSION of %s, and the journal is that of %s: it cannot take part in a failover",
 			n.Namespace, namespace)
 	case slices.Contains(loss.Nodes, n.Address) && n.Last < loss.Committed:
-		add(fault.WentBack, "ends at txid %d", n.Last)
+		add(fault.WentBack, "lacks committed edits: its edit log ends at txid %d", n.Last)
 	case slices.Contains(loss.Nodes, n.Address):
-		add(fault.WentBack, "has last promised epoch %d", n.Promised)
+		add(fault.WentBack, "has an outdated last promised epoch, %d", n.Promised)
 	}
 	if len(n.Gaps) > 0 {
 		add(fault.LacksSegments, "lacks txids %s", admin.FormatRanges(n.Gaps))
@@ -177,8 +177,8 @@ func (d Diagnosis) WaitsForRoll(n Node) bool {
 func findListedTwice(d Diagnosis) []Finding {
 	for _, n := range d.Nodes {
 		if n.HasFaultKind(fault.ListedTwice) {
-			return Finding{}.describe("%s and %s resolve to the same node, which rejects one of a NameNode's two calls", n.SameAs,
-				n.Address)
+			return Finding{}.describe("%s and %s resolve to the same node, which receives each NameNode call twice and rejects one",
+				n.SameAs, n.Address)
 		}
 	}
 	return nil

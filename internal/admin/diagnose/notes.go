@@ -147,13 +147,13 @@ func (d Diagnosis) versionNotes() []string {
 	driftFound := false
 	for i, n := range d.Polls.Now.Nodes {
 		if n.StorageError != "" {
-			notes = append(notes, fmt.Sprintf("not all of the VERSION of %s could be compared: %s", n.Address, n.StorageError))
+			notes = append(notes, fmt.Sprintf("the VERSION file of %s could not be fully compared: %s", n.Address, n.StorageError))
 		}
 		for _, other := range d.Polls.Now.Nodes[:i] {
 			drift := n.Storage.Drift(other.Storage)
 			if drift != "" && !driftFound {
 				notes = append(notes,
-					fmt.Sprintf("the VERSION of %s has %s as on %s: %s", n.Address, drift, other.Address, admin.DriftRemedy))
+					fmt.Sprintf("the VERSION of %s differs from that of %s (%s): %s", n.Address, other.Address, drift, admin.DriftRemedy))
 				driftFound = true
 			}
 		}

@@ -16,7 +16,7 @@ import (
 func (d Diagnosis) CheckRoll() error {
 	switch {
 	case d.Idle:
-		return fmt.Errorf("no NameNode has a segment open on %d nodes", d.Majority)
+		return fmt.Errorf("no NameNode has a segment open on a majority (%d nodes)", d.Majority)
 	case d.Dependable() < d.Majority:
 		return fmt.Errorf("a roll would abort the NameNode: it can use only %d of %d nodes, and needs %d",
 			d.Dependable(), len(d.Nodes), d.Majority)
@@ -40,7 +40,7 @@ func (d Diagnosis) ConfirmedWriter() (admin.NameNode, error) {
 	var doubts []string
 	for _, n := range d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown) {
 		hasItsSegment := func(node Node) bool { return node.Dependable && d.hasSegmentOf(node, n) }
-		doubt := n.Name() + " may have been deposed, or has just rolled"
+		doubt := n.Name() + " may have been replaced in a failover, or has just rolled"
 		switch {
 		case d.MayBeDeposed(n):
 		case n.Segment == 0:
@@ -61,7 +61,7 @@ func (d Diagnosis) ConfirmedWriter() (admin.NameNode, error) {
 	case len(doubts) == 0:
 		return admin.NameNode{}, errors.New("no NameNode in the site files is active")
 	}
-	return admin.NameNode{}, fmt.Errorf("cannot tell which NameNode is writing, and a roll would abort a deposed one: %s; "+
+	return admin.NameNode{}, fmt.Errorf("cannot tell which NameNode is writing, and a roll would abort one that was replaced: %s; "+
 		"see 'journalnode status'", strings.Join(doubts, "; "))
 }
 

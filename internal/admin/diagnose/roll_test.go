@@ -50,7 +50,7 @@ func TestUnconfirmedWriterIsExplained(t *testing.T) {
 	for scenario, want := range map[string]string{
 		"namenodes standby down": "no NameNode in the site files is active",
 		"namenodes unknown down": "nn1 has not reported an open segment",
-		"nn1 Segment=6":          "nn1 may have been deposed",
+		"nn1 Segment=6":          "nn1 may have been replaced",
 	} {
 		_, err := Journal(admintest.Parse(scenario).Journals[0]).ConfirmedWriter()
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -64,7 +64,7 @@ func ReadHTTPInfo(ctx context.Context, client nodeclient.Client) (*HTTPInfo, err
 		return nil, err
 	}
 	if len(info.Beans) != 1 || len(runtime.Beans) != 1 {
-		return nil, fmt.Errorf("%s/jmx does not have the beans of a JournalNode in a JVM", client.URL)
+		return nil, fmt.Errorf("%s/jmx does not have the MBeans of a Java JournalNode", client.URL)
 	}
 	if err := getJSON(ctx, client, "/conf?format=json", &conf); err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func ReadHTTPInfo(ctx context.Context, client nodeclient.Client) (*HTTPInfo, err
 	var journals map[string]struct{ Formatted string }
 	err := json.Unmarshal([]byte(info.Beans[0].JournalsStatus), &journals)
 	if err != nil || len(conf.Properties) == 0 {
-		return nil, errors.New(client.URL + " does not name its journals or its configuration")
+		return nil, errors.New(client.URL + " does not report its journals or its configuration")
 	}
 	jvm := runtime.Beans[0]
 	p := &HTTPInfo{Options: jvm.InputArguments, Properties: map[string]string{}, Conf: map[string]Value{}}
@@ -124,10 +124,10 @@ func getJSON(ctx context.Context, client nodeclient.Client, endpoint string, res
 	defer resp.Body.Close()
 	path, _, _ := strings.Cut(endpoint, "?")
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s%s answers %d %s", client.URL, path, resp.StatusCode, http.StatusText(resp.StatusCode))
+		return fmt.Errorf("%s%s returned %d %s", client.URL, path, resp.StatusCode, http.StatusText(resp.StatusCode))
 	}
 	if json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(result) != nil {
-		return fmt.Errorf("%s%s does not send the JSON of a JournalNode", client.URL, path)
+		return fmt.Errorf("%s%s did not return the JSON expected from a JournalNode", client.URL, path)
 	}
 	return nil
 }

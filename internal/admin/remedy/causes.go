@@ -151,7 +151,8 @@ func (a adviser) forFormat(plan quorum.LikelyUndo) Advice {
 	case len(silent) > 0: // These nodes may have the old journal, or a backup copy of it.
 		return a.forNodes(silent)
 	case plan.Possible != quorum.Yes:
-		return ask(Reinitialize, "Too few nodes have a copy to undo the format. Was it a mistake, and which NameNode has all edits?")
+		return ask(Reinitialize, "Too few nodes have a copy of the old journal to undo the format. "+
+			"Was it a mistake, and which NameNode has all edits?")
 	case plan.DiscardsEdits:
 		return ask(Format, "Was the format a mistake, and may all changes since the format be lost?")
 	case len(plan.Left) == 0:
@@ -192,7 +193,8 @@ func (a adviser) forLostEdits(f diagnose.Finding) Advice {
 	switch {
 	case f.Loss.Overwritten || writing:
 		return run("", Step{Command: "journalnode fsck"}).thenAsk(Diverged,
-			"A NameNode has written to %s since. Which edit log is correct? Do not stop a node until you know.", nodeNames(f.Nodes))
+			"A NameNode has written to %s since they lost data. Which edit log is correct? Do not stop a node until you know.",
+			nodeNames(f.Nodes))
 	case len(f.Loss.Holders) > 0:
 		return a.onNodes(f.Nodes, repair)
 	}
@@ -219,7 +221,8 @@ func (a adviser) forPurged(f diagnose.Finding) Advice {
 	}
 	advice := a.activate()
 	if advice.Question == nil && len(a.usableStandbys()) == 0 {
-		return advice.thenAsk(MissingSegments, "If no NameNode can become active: does a directory or a backup have txids %s?", f.Range)
+		return advice.thenAsk(MissingSegments, "If no NameNode can become active: "+
+			"does a NameNode's directory or a backup have txids %s?", f.Range)
 	}
 	return advice
 }
@@ -256,7 +259,7 @@ func (a adviser) forOtherList(n admin.NameNode) Advice {
 func (a adviser) forNoStandby() Advice {
 	start := a.startNameNodes()
 	if start.Question == nil && a.Count(diagnose.Node.HasUndoneFormat) > 0 {
-		return start.thenAsk(Bootstrap, "If it does not start: did the format that was undone replace its directory too?")
+		return start.thenAsk(Bootstrap, "If the NameNode does not start: did the format that was undone also erase its name directory?")
 	}
 	return start
 }

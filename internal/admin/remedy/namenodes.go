@@ -27,11 +27,11 @@ func (a adviser) roll() Advice {
 		return Advice{}
 	}
 	if err := a.CheckRoll(); err != nil {
-		return ask(RestartNameNode, "A node waits for the next segment, but %v. Is a NameNode saving its namespace or becoming active? "+
+		return ask(RestartNameNode, "A node needs an edit log roll, but %v. Is a NameNode saving its namespace or becoming active? "+
 			"If so, wait for it.", err)
 	}
 	if active, ok := a.onlyActive(); ok && active.SafeMode {
-		return ask(SaveNamespace, "A node waits for the next segment, and NameNode %s does not roll in safe mode. Why is it in safe mode?",
+		return ask(SaveNamespace, "A node needs an edit log roll, and NameNode %s does not roll in safe mode. Why is it in safe mode?",
 			active.Name())
 	}
 	authority := a.Polls.Now.Journal.Nameservice
@@ -45,7 +45,7 @@ func (a adviser) roll() Advice {
 	case authority != "":
 		return run("", Step{Command: dfsadmin(authority) + " -rollEdits"})
 	case len(a.Others) > 0: // fs.defaultFS may name another nameservice.
-		return ask(StatusCommand, "A node waits for a roll of the edits. Which nameservice writes to %s?", a.Journal)
+		return ask(StatusCommand, "A node needs an edit log roll. Which nameservice writes to %s?", a.Journal)
 	}
 	return run("", Step{Command: "hdfs dfsadmin -rollEdits"})
 }
@@ -121,15 +121,15 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 		switch {
 		case source.Address == target.Address:
 		case source.CheckpointTxID > active.LastTxID, !a.HasAllEditsAfter(source.LastTxID):
-			return ask(Bootstrap, "NameNode %s cannot follow the journal either, and must not serve its fsimage. May it be stopped?",
-				source.Name())
+			return ask(Bootstrap, "NameNode %s is also out of sync with the journal, so a bootstrap must not copy its fsimage. "+
+				"May it be stopped?", source.Name())
 		case !a.HasAllEditsAfter(source.CheckpointTxID):
 			return a.saveNamespace(source)
 		}
 	}
 	if a.RollingUpgrade != quorum.No {
 		return ask(Bootstrap, "NameNode %s needs a new fsimage, but a rolling upgrade may be in progress. "+
-			"May it lose its fsimage for a rollback?", target.Name())
+			"Can you afford to lose its rollback fsimage?", target.Name())
 	}
 	return run(a.hostOf(target),
 		Step{Command: "ls OWN_DIR/current/VERSION",
@@ -157,7 +157,8 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	})
 	if unaware >= a.Majority {
 		return ask(HighPromise,
-			"A failover may not bring %s back, because the other nodes do not pass its epoch on. When may HDFS be down?",
+			"A failover may not bring %s back into the quorum, because the other nodes do not report its promised epoch to NameNodes. "+
+				"When can you afford HDFS downtime?",
 			node.Address)
 	}
 	active, _ := a.onlyActive()
@@ -167,8 +168,8 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	}
 	// A failover would also end a safe mode that the operator has entered.
 	if !active.HasReported() || active.SafeMode || len(standbys) == 0 {
-		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back, and the NameNodes are not known to "+
-			"be ready for a failover. When may that happen?", node.Address)
+		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back into the quorum, "+
+			"and the NameNodes are not known to be ready for a failover. When can you afford either?", node.Address)
 	}
 	note := "a roll does not help"
 	if active.AutomaticFailover {

@@ -54,7 +54,8 @@ func (a adviser) forNodes(nodes []diagnose.Node) Advice {
 func (a adviser) forNode(n diagnose.Node) Advice {
 	if n.Forbidden {
 		return ask(StatusCommand,
-			"%s denies this user or host access to its HTTP port, and may be healthy. Who has that permission?", n.Address)
+			"%s denies this user or host access to its HTTP port, and may be healthy. "+
+				"Can you run status as a user and on a host that it allows?", n.Address)
 	}
 	worst := n.WorstFault()
 	affected := a.nodesWithWorstFault(worst.Kind)
@@ -74,8 +75,8 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		return a.rollFor(n)
 	case fault.LacksSegments:
 		if n.Health == nil || n.Health.Sync == nil { // An offline repair would not help: stopping the node creates a new gap.
-			return ask(NotFetched, "%s is not known to download the segments that it lacks. Is dfs.journalnode.enable.sync true there?",
-				n.Address)
+			return ask(NotFetched, "%s lacks segments, and may not be downloading them from the other nodes. "+
+				"Is dfs.journalnode.enable.sync true there?", n.Address)
 		}
 		if n.Health.Sync.WaitingSegments > 0 { // Only the next edit tells the node that they are committed, and HDFS may be idle.
 			return run("", append(a.roll().Next, onAnyHost(worst).Next...)...)

@@ -38,7 +38,7 @@ func (a adviser) onNodes(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 // advises repairing that writer's other nodes first or, failing that, asks for downtime.
 func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 	if a.OthersError != nil {
-		return ask(StopNode, "The repair must stop %s, but %v. Can all nameservices spare that?", nodeNames(nodes), a.OthersError)
+		return ask(StopNode, "The repair must stop %s, but %v. Would every nameservice keep its quorum?", nodeNames(nodes), a.OthersError)
 	}
 	spare := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool { return len(a.checkStop(n).neededBy) > 0 })
 	if len(spare) > 0 {
@@ -156,7 +156,7 @@ func (a adviser) stopAndApply(n diagnose.Node, remedy nodeRemedy) []Step {
 		votes := fmt.Sprintf("test -e %s && ! grep -s ^withheld %s",
 			inCurrent(dir, storage.PromisedName), shell.Quote(path.Join(dir, storage.VoteName)))
 		steps = append(steps, Step{Command: votes, Chained: true,
-			Note: "if the node stays stopped, it needs gojn: the Java JournalNode would vote at once"})
+			Note: "if the node stays stopped, it needs gojn: the Java JournalNode would take part in failovers despite lost data"})
 	}
 	steps = append(steps, Step{Command: "systemctl start " + fault.Unit, Chained: !n.IsGojn()})
 	if slices.ContainsFunc(steps, hasPlaceholder) {

@@ -27,7 +27,7 @@ func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnos
 	if allHostsRemoved(journals) {
 		for i := range verdicts {
 			verdicts[i].Safe = true
-			verdicts[i].Reason = "none of the nodes' host names exists any more"
+			verdicts[i].Reason = "none of the nodes' host names exists in DNS any more"
 		}
 	}
 	return verdicts, err

@@ -123,7 +123,7 @@ func (c Client) Get(ctx context.Context, path string) (*http.Response, error) {
 	}
 	if identifyErr != nil && (resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden) {
 		_ = resp.Body.Close()
-		return nil, fmt.Errorf("%s%s needs a ticket: %w", c.URL, req.URL.Path, identifyErr)
+		return nil, fmt.Errorf("%s%s needs a Kerberos ticket: %w", c.URL, req.URL.Path, identifyErr)
 	}
 	return resp, nil
 }
@@ -145,7 +145,7 @@ func (c Client) getJSON(ctx context.Context, path string, result any, valid func
 			"dfs.cluster.administrators; without Kerberos HADOOP_USER_NAME sets the user", c.URL+path, ErrForbidden)
 	}
 	if err := json.Unmarshal(body, result); err != nil || !valid() {
-		return resp.StatusCode, fmt.Errorf("%s answers %s, which is not a JournalNode's answer: %.80q", c.URL+path, resp.Status, body)
+		return resp.StatusCode, fmt.Errorf("%s answers %s, but does not seem to be a JournalNode: %.80q", c.URL+path, resp.Status, body)
 	}
 	return resp.StatusCode, nil
 }

@@ -71,7 +71,7 @@ func (p *Peers) Holder(ctx context.Context, jid, name string, first storage.TxID
 	all, err := p.All(ctx, j)
 	i := slices.IndexFunc(all, func(peer Peer) bool { return peer.String() == name })
 	if i < 0 {
-		return quorum.Holder{}, errors.Join(fmt.Errorf("%s is no node of the journal any more", name), err)
+		return quorum.Holder{}, errors.Join(fmt.Errorf("%s is no longer one of this journal's JournalNodes", name), err)
 	}
 	h, a := p.queryHolder(ctx, node{peer: all[i]}, j, first)
 	return h, a.err

@@ -53,7 +53,7 @@ var (
 	// resolves to a different address.
 	ErrMyself = errors.New("this is the asking node itself")
 	// ErrNoStorageInfo means that the peer does not support getStorageInfo, which was added in Hadoop 3.5.0.
-	ErrNoStorageInfo = errors.New("does not know getStorageInfo (Hadoop 3.5.0 and later do)")
+	ErrNoStorageInfo = errors.New("does not support getStorageInfo, which was added in Hadoop 3.5.0")
 	// ErrClosed means that [Peers.Close] has been called.
 	ErrClosed = errors.New("peers: closed")
 	// ErrNotListed means that this node has not found itself among the configured nodes. If this node's cluster is a
@@ -266,7 +266,7 @@ func (p *Peers) Sources(ctx context.Context, jid string, info storage.StorageInf
 			errs[i] = err
 			switch {
 			case err != nil:
-				p.cfg.Logger.Info("a JournalNode did not answer whether it has a segment", "jid", jid, "first", first, "error", err)
+				p.cfg.Logger.Info("cannot query another JournalNode for a segment", "jid", jid, "first", first, "error", err)
 			case slices.Contains(m.Segments, storage.Range{First: first, Last: last}):
 				found[i] = m.URL + SegmentRequest{JournalID: jid, First: first, StorageInfo: &info, Want: Finalized}.Path()
 			}

@@ -115,7 +115,7 @@ func (p *Peers) ownAddresses() (own map[netip.AddrPort]bool, wildcardPort int) {
 	}
 	list, err := p.cfg.Interfaces()
 	if err != nil {
-		p.cfg.Logger.Warn("the addresses of this machine cannot be read: this JournalNode may ask itself for segments", "error", err)
+		p.cfg.Logger.Warn("cannot list this machine's IP addresses: this JournalNode may mistake itself for a peer", "error", err)
 	}
 	for _, a := range list {
 		if ip, ok := a.(*net.IPNet); ok {
@@ -133,7 +133,7 @@ func (p *Peers) addOwnAddress(peer Peer, at netip.Addr) {
 	p.ownAddrs[addr] = true
 	p.mu.Unlock()
 	if !known {
-		p.cfg.Logger.Info("a configured JournalNode is this one itself", "peer", peer.String(), "address", at)
+		p.cfg.Logger.Info("recognized a configured JournalNode address as this node's own", "peer", peer.String(), "address", at)
 	}
 }
 

@@ -23,7 +23,7 @@ func (p *Peers) Voters(
 ) (quorum.Others, error) {
 	if p.cfg.SharedEdits.ResolveNames {
 		return quorum.Others{}, errors.New("dfs.namenode.edits.qjournals.resolution-enabled is true, " +
-			"and a name may leave out nodes that are down; " +
+			"and a DNS name may omit nodes that are down; " +
 			"list each node: -D dfs.namenode.edits.qjournals.resolution-enabled=false -D " +
 			keySharedEdits + "=qjournal://HOST:PORT;.../" + jid)
 	}
@@ -42,8 +42,8 @@ func (p *Peers) Voters(
 		}
 	}
 	if selves != 1 {
-		return quorum.Others{}, fmt.Errorf("%s names %s, and this node, %s, %d times, not once; "+
-			"correct the list, or name this node as it is there: -D dfs.journalnode.rpc-address=HOST:PORT",
+		return quorum.Others{}, fmt.Errorf("%s (%s) must list this node, %s, exactly once, but lists it %d times; correct the list, "+
+			"or specify this node's address as it is listed: -D dfs.journalnode.rpc-address=HOST:PORT",
 			keySharedEdits, strings.Join(names, ", "), self, selves)
 	}
 	others := quorum.Others{Nodes: len(nodes)}

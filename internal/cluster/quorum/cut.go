@@ -26,7 +26,7 @@ func (c Copies) MayTruncate(last storage.TxID, end int64, epoch storage.Epoch) C
 	own := c.All[0]
 	switch {
 	case epoch == 0:
-		return Cut{Verdict: No, Reason: "only a recovery cuts a segment"}
+		return Cut{Verdict: No, Reason: "a segment is truncated only during a NameNode's recovery"}
 	case own.End() != storage.InvalidTxID:
 		return Cut{Verdict: No, Reason: fmt.Sprintf("this node has it finalized or accepted up to txid %d", own.End())}
 	}
@@ -34,7 +34,7 @@ func (c Copies) MayTruncate(last storage.TxID, end int64, epoch storage.Epoch) C
 		// A later writer starts the same segment again only if none of its transactions reached a majority.
 		restarted := c.writerEpoch(own) > 0 && c.writerEpoch(peer) > c.writerEpoch(own)
 		if restarted && peer.Content != nil && peer.Content.Has(c.First) && c.Compare(0, i) != Different {
-			return Cut{Verdict: Yes, Reason: peer.Node + " has the segment from a later NameNode"}
+			return Cut{Verdict: Yes, Reason: peer.Node + " has a newer copy of the segment, from a later NameNode"}
 		}
 	}
 	return c.mayTruncateTornBatch(last, end, epoch)
@@ -87,5 +87,6 @@ func (c Copies) mayTruncateTornBatch(last storage.TxID, end int64, epoch storage
 	if i := slices.IndexFunc(c.All, func(n Copy) bool { return n.Promised < epoch }); i >= 0 {
 		return Cut{Verdict: Unknown, AwaitsPromises: true, Reason: fmt.Sprintf("%s has not promised epoch %d", c.All[i].Node, epoch)}
 	}
-	return Cut{Verdict: Yes, Torn: true, Reason: "no node can read it, and each hole looks unwritten"}
+	return Cut{Verdict: Yes, Torn: true, Reason: "the last batch of edits is missing or partly written on every node, " +
+		"as after a power failure"}
 }

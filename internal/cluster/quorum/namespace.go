@@ -35,10 +35,10 @@ func (v Version) Drift(o Version) string {
 	}
 	var parts []string
 	if v.HasCTime && o.HasCTime && v.CTime != o.CTime {
-		parts = append(parts, fmt.Sprintf("cTime %d and not %d", v.CTime, o.CTime))
+		parts = append(parts, fmt.Sprintf("cTime %d instead of %d", v.CTime, o.CTime))
 	}
 	if v.LayoutVersion != 0 && o.LayoutVersion != 0 && v.LayoutVersion != o.LayoutVersion {
-		parts = append(parts, fmt.Sprintf("layoutVersion %d and not %d", v.LayoutVersion, o.LayoutVersion))
+		parts = append(parts, fmt.Sprintf("layoutVersion %d instead of %d", v.LayoutVersion, o.LayoutVersion))
 	}
 	return strings.Join(parts, ", ")
 }

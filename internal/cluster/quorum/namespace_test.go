@@ -44,8 +44,8 @@ func TestVersion(t *testing.T) {
 		{whole(0, "B", 0, 0), true, ""},
 		{whole(2, "A", 7, -64), true, ""},
 		{whole(1, "B", 8, -63), true, ""},
-		{whole(1, "A", 0, 0), false, "cTime 7 and not 0"},
-		{whole(1, "A", 8, -63), false, "cTime 7 and not 8, layoutVersion -64 and not -63"},
+		{whole(1, "A", 0, 0), false, "cTime 7 instead of 0"},
+		{whole(1, "A", 8, -63), false, "cTime 7 instead of 8, layoutVersion -64 instead of -63"},
 		{Version{StorageInfo: storage.StorageInfo{NamespaceID: 1, ClusterID: "A"}}, false, ""},
 	} {
 		if own.Foreign(c.other) != c.foreign || c.other.Foreign(own) != c.foreign || own.Drift(c.other) != c.drift {

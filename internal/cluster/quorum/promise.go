@@ -45,14 +45,14 @@ const PromiseSection = "monitoring.md#promiseerror"
 // every majority includes a node that reports this promise to NameNodes. The advice contains no failover command,
 // because a node cannot tell whether the NameNodes are ready for a failover.
 func PromiseRemedy(promised, writer storage.Epoch, o Others) string {
-	text := fmt.Sprintf("has promised epoch %d and refuses the NameNode of epoch %d. No roll ends that", promised, writer)
+	text := fmt.Sprintf("has promised epoch %d and refuses the NameNode of epoch %d. Rolling the edits does not help", promised, writer)
 	reporting := 1 + count(o.Answers, func(n Node) bool { return n.ReportedPromise >= promised })
 	switch {
 	case !ShouldRelayPromise(writer, promised):
-		return text + ". No NameNode has chosen that number, and the next one may take it over: see " + PromiseSection
+		return text + ". No NameNode has chosen such a high epoch, but the next active NameNode may adopt it: see " + PromiseSection
 	case reporting > o.Nodes-Majority(o.Nodes):
-		return text + ", one election does: 'journalnode status' has the steps"
+		return text + ", but a failover does: 'journalnode status' has the steps"
 	}
-	return text + ". The other nodes do not pass the promise on, as Java's, so an election helps only if this node is among the " +
-		"first to answer: see " + PromiseSection
+	return text + ". The other nodes do not report this epoch to NameNodes (Java JournalNodes never do), " +
+		"so a failover helps only if this node is among the first to answer: see " + PromiseSection
 }

@@ -61,9 +61,9 @@ func TestPromiseRemedy(t *testing.T) {
 		others   []Node
 		want     string
 	}{
-		{9, []Node{names, java}, "one election does"},
+		{9, []Node{names, java}, "but a failover does"},
 		{9, []Node{java, java}, "among the first to answer"},
-		{9, []Node{names, names, java, java}, "one election does"},
+		{9, []Node{names, names, java, java}, "but a failover does"},
 		{9, []Node{names, java, java, java}, "among the first to answer"},
 		{math.MaxInt64, []Node{java, java}, "No NameNode has chosen"},
 	} {

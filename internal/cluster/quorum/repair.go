@@ -52,12 +52,12 @@ func (f Files) MissingFile() string {
 	accepted := slices.ContainsFunc(f.Records, func(r storage.RecordFile) bool { return r.Start == open.First })
 	switch {
 	case !f.HasPromise && (len(f.Segments) > 0 || f.Committed > 0):
-		return "last-promised-epoch is missing: gojn does not vote without it, " +
-			"and the Java JournalNode would as if it had promised nothing"
+		return "last-promised-epoch is missing: without it gojn takes no part in failovers, " +
+			"and the Java JournalNode could accept a fenced NameNode"
 	case writing && !accepted && f.Writer == 0 && f.WriterErr == nil && !f.Marked:
 		return "last-writer-epoch is missing, although a NameNode has started " + open.Name
 	case f.Writer > 0 && len(f.Segments) == 0 && !f.Aside:
-		return fmt.Sprintf("it has no segment, although the NameNode of epoch %d has started one", f.Writer)
+		return fmt.Sprintf("the directory has no segment, although the NameNode of epoch %d has started one", f.Writer)
 	}
 	return ""
 }
@@ -198,15 +198,15 @@ func (s StoppedNode) wipeReason() string {
 	case slices.ContainsFunc(s.Records, func(r storage.RecordFile) bool { return r.Err != nil && !s.FinalizedAt(r.Start) }):
 		return "a recovery record is corrupt"
 	case s.MissingFile() != "":
-		return "files are gone"
+		return "epoch or segment files are missing"
 	case s.Withheld:
 		return ""
 	case s.WentBack:
-		return "the directory went back to an old state"
+		return "the directory was reverted to an older state"
 	case s.Lost:
-		return "the node lacks what a majority once had"
+		return "the node has lost committed edits or a promised epoch"
 	case s.AcceptLoss && s.Committed > s.lastRecoverable():
-		return "it has lost edits"
+		return "the node has lost edits"
 	case s.AcceptLoss && s.TailUnrepairable:
 		return open.Name + " is corrupt"
 	}
@@ -327,7 +327,7 @@ func (s StoppedNode) PotentialVoters() (voters int) {
 func (s StoppedNode) CheckAllResponded() error {
 	for _, n := range s.Others {
 		if n.Error != "" {
-			return fmt.Errorf("%s may have more edits, and cannot be asked (%s)", n.Name, n.Error)
+			return fmt.Errorf("%s may have more edits, and cannot be queried (%s)", n.Name, n.Error)
 		}
 	}
 	if !s.Identified {

@@ -99,7 +99,7 @@ func parseStoppedNode(t *testing.T, words string) StoppedNode {
 // wiped, and promises the highest known epoch. A promise is never lowered, and a committed txid is lowered only if it
 // is unusable or the operator accepts the loss.
 func TestPlanRepair_Wiped(t *testing.T) {
-	const promise, writer, gone = "last-promised-epoch is corrupt", "last-writer-epoch is corrupt", "files are gone"
+	const promise, writer, gone = "last-promised-epoch is corrupt", "last-writer-epoch is corrupt", "epoch or segment files are missing"
 	const contradict = "the node's epochs contradict each other"
 	for words, want := range map[string]string{ // why it is wiped, whether a repair has taken its vote, and its promise
 		"":                                 " false 4",
@@ -140,8 +140,8 @@ func TestPlanRepair_Wiped(t *testing.T) {
 		"segments=0 aside":    " false 4",
 
 		"foreign":                  "it is foreign true 4",
-		"wentBack":                 "the directory went back to an old state true 4",
-		"lost":                     "the node lacks what a majority once had true 4",
+		"wentBack":                 "the directory was reverted to an older state true 4",
+		"lost":                     "the node has lost committed edits or a promised epoch true 4",
 		"joined wentBack theirs=9": " false 9",
 		"repaired=2 lost":          " true 4",
 		"unfilled":                 " false 4",
@@ -153,7 +153,7 @@ func TestPlanRepair_Wiped(t *testing.T) {
 		"foreign dropped committed=10":          "it is foreign true 4",
 		"committed=16":                          " false 4",
 		"committed=15 acceptLoss":               " false 4",
-		"committed=17 acceptLoss":               "it has lost edits true 4, committed 10 without 16-17",
+		"committed=17 acceptLoss":               "the node has lost edits true 4, committed 10 without 16-17",
 		"committed=17 acceptLoss copies=15,17+": " false 4",
 	} {
 		p := PlanRepair(parseStoppedNode(t, words))
@@ -174,7 +174,7 @@ func TestPlanRepair_Wiped(t *testing.T) {
 // all of them have responded, and the node obtains every edit that may have been acknowledged. The node then promises
 // an epoch one above the highest known.
 func TestPlanRepair_Vote(t *testing.T) {
-	const hit, unheard = "badWriter others=vw ", "unheard: jn3 may have more edits, and cannot be asked (silent)"
+	const hit, unheard = "badWriter others=vw ", "unheard: jn3 may have more edits, and cannot be queried (silent)"
 	names := []string{"votes", "by a writer", "not taken", "unheard", "disputed", "end unknown", "incomplete", "returns"}
 	for words, want := range map[string]string{
 		"others=ww":                          "votes",

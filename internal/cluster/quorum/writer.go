@@ -108,14 +108,14 @@ func (w Writer) InQuorum(n Node) (Verdict, fault.Fault) {
 		return Yes, fault.Fault{}
 	case n.Promised > epoch:
 		return No, fault.PromisedMore.Errorf(
-			"has promised epoch %d and refuses the NameNode of epoch %d; a failover ends that, a roll does not",
+			"has promised epoch %d and refuses the NameNode of epoch %d; a failover fixes that, but a roll does not",
 			n.Promised, epoch)
 	case n.Writing == Unknown:
 		return Unknown, fault.AwaitsRoll.Errorf("has written nothing since its start" + untilRoll)
 	case n.Writing == No:
 		return No, fault.AwaitsRoll.Errorf("has no segment open" + untilRoll)
 	case n.Writer < max(epoch, w.Promised):
-		return No, fault.AwaitsRoll.Errorf("has the segment of an earlier NameNode open, epoch %d"+untilRoll, n.Writer)
+		return No, fault.AwaitsRoll.Errorf("still has a segment open for an earlier NameNode (epoch %d)"+untilRoll, n.Writer)
 	case n.Last < w.Last:
 		return No, fault.AwaitsRoll.Errorf("is behind, at txid %d of %d"+untilRoll, n.Last, w.Last)
 	}

@@ -18,7 +18,7 @@ import (
 
 // ExporterClosedMessage is the warning logged when a JMX exporter cannot be served. The Java agent would terminate the JVM,
 // but gojn keeps running because the journals matter more than the metrics.
-const ExporterClosedMessage = "the port of the JMX exporter stays closed"
+const ExporterClosedMessage = "the JMX exporter is not running"
 
 // Exporters opens the ports that the jmx_exporter Java agent would serve in a Java JournalNode.
 type Exporters struct {
@@ -61,7 +61,7 @@ func (o Exporters) agents(m hadoopconf.Monitoring, log *slog.Logger) (agents []j
 			log.Warn(jvmonly.AgentWarning(option))
 			continue
 		case version == "" && m.ExporterVersion == "":
-			log.Warn("the version of " + jar + " is not known, so metrics have the names of 1.x: set gojn.jmx.exporter.version")
+			log.Warn("the version of " + jar + " is not known, so metrics are named as in jmx_exporter 1.x: set gojn.jmx.exporter.version")
 		}
 		jarVersion = cmp.Or(jarVersion, version)
 		if m.Exporter == "" {
@@ -101,7 +101,7 @@ func (o Exporters) openAgent(
 	}
 	samePort := func(p Port) bool { return p.Address.Port == a.Port }
 	if a.Port != 0 && slices.ContainsFunc(Ports(s), samePort) {
-		return nil, nil, errors.New("it is one of the node's own ports")
+		return nil, nil, errors.New("the JournalNode already uses this port for RPC, HTTP or HTTPS")
 	}
 	address := hadoopconf.SocketAddress{Host: a.Host, Port: a.Port}
 	if o.AnyPort {

@@ -109,7 +109,7 @@ func (p Port) Open(listen Network) (net.Listener, error) {
 	}
 	if p.Backlog > 0 {
 		if err := setBacklog(l, p.Backlog); err != nil {
-			return nil, errors.Join(fmt.Errorf("listen queue of %s: %w", a, err), l.Close())
+			return nil, errors.Join(fmt.Errorf("cannot set the listen backlog of %s: %w", a, err), l.Close())
 		}
 	}
 	return l, nil

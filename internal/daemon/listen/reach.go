@@ -48,8 +48,8 @@ func Unreachable(ctx context.Context, ports []Port, names []string, resolver pee
 			}
 		}
 		if len(keys) > 0 {
-			return fmt.Errorf("%s has only IPv6 addresses, such as %s, and 0.0.0.0 accepts only IPv4: set %s to :: for both",
-				name, found[0], strings.Join(keys, " and "))
+			return fmt.Errorf("%s has only IPv6 addresses, such as %s, and 0.0.0.0 accepts only IPv4: "+
+				"set %s to :: to accept both IPv4 and IPv6", name, found[0], strings.Join(keys, " and "))
 		}
 	}
 	return nil
@@ -62,7 +62,7 @@ func WarnIfUnreachable(ctx context.Context, s *hadoopconf.JournalNode, others *p
 		return
 	}
 	if err := Unreachable(ctx, ports, OwnNames(ctx, s, others), net.DefaultResolver); err != nil {
-		log.Warn("the node cannot be reached by its name", "error", err)
+		log.Warn("the node cannot be reached by its host name", "error", err)
 	}
 }
 

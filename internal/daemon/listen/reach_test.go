@@ -23,8 +23,9 @@ func (literalResolver) LookupNetIP(_ context.Context, _, name string) (found []n
 // TestUnreachable: a port bound to 0.0.0.0 is unreachable through a name that has only IPv6 addresses.
 func TestUnreachable(t *testing.T) {
 	for _, c := range []struct{ name, rpcHost, want string }{
-		{"2001:db8::1", "0.0.0.0", "set dfs.journalnode.rpc-bind-host and dfs.journalnode.http-bind-host to :: for both"},
-		{"2001:db8::1", "::", "set dfs.journalnode.http-bind-host to :: for both"},
+		{"2001:db8::1", "0.0.0.0",
+			"set dfs.journalnode.rpc-bind-host and dfs.journalnode.http-bind-host to :: to accept both IPv4 and IPv6"},
+		{"2001:db8::1", "::", "set dfs.journalnode.http-bind-host to :: to accept both IPv4 and IPv6"},
 		{"2001:db8::1 192.0.2.1", "0.0.0.0", "<nil>"},
 		{"", "0.0.0.0", "<nil>"},
 	} {

@@ -120,7 +120,7 @@ func (m *Manager) Send(states ...State) error {
 	}
 	conn, err := net.DialUnix("unixgram", nil, &m.socket)
 	if err != nil {
-		return fmt.Errorf("notify the service manager: %w", err)
+		return fmt.Errorf("cannot notify the service manager: %w", err)
 	}
 	err = conn.SetWriteDeadline(time.Now().Add(sendTimeout))
 	if err == nil {
@@ -128,7 +128,7 @@ func (m *Manager) Send(states ...State) error {
 	}
 	err = errors.Join(err, conn.Close())
 	if err != nil {
-		return fmt.Errorf("notify the service manager: %w", err)
+		return fmt.Errorf("cannot notify the service manager: %w", err)
 	}
 	return nil
 }

@@ -62,10 +62,10 @@ func Listener(log *slog.Logger) journal.Listener {
 			repairs.Log(slog.LevelWarn, jid+" waits "+e.Name, "a file that was put in is not used, and is left as it is: "+
 				"remove the file, or the node will use it after its next start", "jid", jid, "name", e.Name, "reason", e.Reason)
 		case journal.FileAdopted:
-			log.Info("a file that was put in is a log segment now", "name", e.Name)
+			log.Info("a manually added file was accepted as a log segment", "name", e.Name)
 		case journal.FileRejected:
-			log.Error("a file that was put in is rejected and renamed: "+
-				"remove the file; if the node must use it, put it in while the node is stopped",
+			log.Error("a manually added file was rejected and renamed: "+
+				"remove the file; if the node must use it, copy it in while the node is stopped",
 				"name", e.Name, "suffix", storage.SuffixRejected, "reason", e.Reason)
 		case journal.SegmentBad:
 			log.Error("log segment is damaged: it will be repaired from other nodes", "first", e.First, "reason", e.Reason)
@@ -104,7 +104,7 @@ func Listener(log *slog.Logger) journal.Listener {
 				log.Warn("the journal votes because of 'journalnode allow-vote', although it does not know what it has promised",
 					"note", e.Note)
 			} else {
-				log.Info("the journal votes again")
+				log.Info("the journal votes again in failovers and recoveries")
 			}
 		case journal.TakesPart:
 			log.Info("the journal receives edits: the active NameNode's segment is open here", "first", e.First)
@@ -130,7 +130,7 @@ func Listener(log *slog.Logger) journal.Listener {
 
 func recoveryText(a journal.RecoveryAnswer) string {
 	if a.Segment == nil {
-		return "nothing here"
+		return "no such segment"
 	}
 	return a.Segment.String()
 }

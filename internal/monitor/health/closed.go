@@ -22,13 +22,13 @@ func addClosedJournalScan(h *jnserver.JournalHealth, c inspect.ClosedJournal) {
 	h.DiskError = c.Disk
 	if c.Gone {
 		h.Formatted = false
-		h.Participation.Reason = "it is no longer on the disk"
+		h.Participation.Reason = "the journal is no longer on the disk"
 	}
 	if err := cmp.Or(s.Problem, s.EpochErr, s.CommittedErr); err != nil {
 		h.Formatted = s.Formatted()
 		h.OpenError = fault.KindOfReadError(err).Errorf("%s", javaerr.Plain(err.Error()))
 	} else if !s.Votes() {
-		h.VoteError = errors.New("it does not vote: its directory does not show what it has promised")
+		h.VoteError = errors.New("the journal does not vote in failovers: its directory has no reliable record of the last promised epoch")
 	}
 	if len(s.Segments) > 0 {
 		h.OldestTxID = s.Segments[0].First

@@ -42,10 +42,10 @@ func nodeInQuorum(journals []peerwatch.Journal, pending []string, refused jnserv
 		}
 	}
 	if len(pending) > 0 {
-		reasonsAgainst = append(reasonsAgainst, "not known yet: the start waits for the disk of "+joinTruncated(pending))
+		reasonsAgainst = append(reasonsAgainst, "not known yet: startup is waiting for the disk of "+joinTruncated(pending))
 	}
 	if len(result.Journals) == 0 && refused.JournalID != "" && now.Sub(refused.At) < rejectedWriteTTL {
-		reason := fmt.Sprintf("%s wants to write journal %s, which is not here", refused.Client, refused.JournalID)
+		reason := fmt.Sprintf("%s tried to write to journal %s, which this node does not have", refused.Client, refused.JournalID)
 		reasonsAgainst = append(reasonsAgainst, reason)
 	}
 	switch {
@@ -55,7 +55,7 @@ func nodeInQuorum(journals []peerwatch.Journal, pending []string, refused jnserv
 	case len(reasonsFor) > 0:
 		result.Reason = summarizeReasons(reasonsFor)
 	default:
-		result.Reason = "no journal is here, and no NameNode has written to this node"
+		result.Reason = "this node has no journals, and no NameNode has written to it"
 	}
 	return result
 }

@@ -29,7 +29,7 @@ func TestNodeInQuorum(t *testing.T) {
 		yes     bool
 		reason  string
 	}{
-		{"nothing", nil, nil, jnserver.TurnedAway{}, true, "no journal is here, and no NameNode has written to this node"},
+		{"nothing", nil, nil, jnserver.TurnedAway{}, true, "this node has no journals, and no NameNode has written to it"},
 		{"one", []peerwatch.Journal{writes}, nil, jnserver.TurnedAway{}, true, "a: the active NameNode's segment 7 is open here"},
 		{"one of two", []peerwatch.Journal{writes, waits}, nil, jnserver.TurnedAway{}, false, "b: not known yet"},
 		{"nobody serves the other", []peerwatch.Journal{writes, unserved}, nil, jnserver.TurnedAway{}, true,
@@ -37,9 +37,10 @@ func TestNodeInQuorum(t *testing.T) {
 		{"nobody serves the only one", []peerwatch.Journal{unserved}, nil, jnserver.TurnedAway{}, false, "c: not formatted"},
 		{"one of three", []peerwatch.Journal{writes, waits, unserved}, nil, jnserver.TurnedAway{}, false, "b: not known yet"},
 		{"a start", []peerwatch.Journal{writes}, []string{"/data"}, jnserver.TurnedAway{}, false,
-			"not known yet: the start waits for the disk of /data"},
-		{"a writer of a journal that is not here", nil, nil, refused, false, "10.0.0.1 wants to write journal x, which is not here"},
-		{"long ago", nil, nil, late, true, "no journal is here, and no NameNode has written to this node"},
+			"not known yet: startup is waiting for the disk of /data"},
+		{"a writer of a journal that is not here", nil, nil, refused, false,
+			"10.0.0.1 tried to write to journal x, which this node does not have"},
+		{"long ago", nil, nil, late, true, "this node has no journals, and no NameNode has written to it"},
 		{"many", []peerwatch.Journal{writes, writes, writes, writes, writes}, nil, jnserver.TurnedAway{}, true,
 			strings.Repeat("a: the active NameNode's segment 7 is open here; ", 3) + "and 2 more"},
 	} {

@@ -51,7 +51,7 @@ func summarizeJournals(health []jnserver.JournalHealth) string {
 	}
 	text += ": " + joinTruncated(append(bad, good...))
 	if len(notWriting) > 0 {
-		text += "; outside the active NameNode's segment: " + joinTruncated(notWriting)
+		text += "; not receiving edits: " + joinTruncated(notWriting)
 	}
 	return text
 }

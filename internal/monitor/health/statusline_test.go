@@ -18,7 +18,7 @@ func TestSummarizeJournals(t *testing.T) {
 	for want, health := range map[string][]jnserver.JournalHealth{
 		"no journals yet": nil,
 		"4 journals, 3 of them unhealthy: b (cannot be read), c (damaged segment), d (the active NameNode was refused), a (not formatted)" +
-			"; outside the active NameNode's segment: c": {
+			"; not receiving edits: c": {
 			{JournalID: "a"}, {JournalID: "b", OpenError: io.ErrUnexpectedEOF},
 			{JournalID: "c", Formatted: true, Bad: make([]journal.BadSegment, 1)},
 			{JournalID: "d", WriterError: io.ErrClosedPipe},

@@ -116,11 +116,12 @@ func namespaceMismatchFault(s *journal.Snapshot, kept []formatcopy.Record, their
 				"a format is undone here, and not yet on most other nodes: 'journalnode status' names those that are left")
 		}
 		return fault.HalfUndone.Errorf(
-			"most nodes have the journal that a format has replaced here, and the format must still be undone on this node",
+			"the journal was reformatted here, but most nodes have the old journal: the format must still be undone on this node",
 		).WithRemedy(s.Root)
 	}
-	return fault.OtherCluster.Errorf("this node can never vote: %s is of namespace %d of cluster %s, and most nodes have namespace %d "+
-		"of cluster %s; correct this node's edits directory, or do as 'journalnode status' says",
+	return fault.OtherCluster.Errorf("this node can never vote in a failover: %s belongs to namespace %d of cluster %s, "+
+		"and most nodes have namespace %d of cluster %s; "+
+		"correct this node's edits directory, or follow the steps from 'journalnode status'",
 		s.Root, s.Info.NamespaceID, s.Info.ClusterID, theirs.NamespaceID, theirs.ClusterID)
 }
 

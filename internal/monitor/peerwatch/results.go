@@ -97,7 +97,7 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 		writer.None = true
 	}
 	if writer.None && l.health.Unused { // Faults in an unused journal are harmless.
-		return true, "", "the configuration does not name it, and nothing shows that a NameNode writes to it"
+		return true, "", "this journal is not in the configuration, and no NameNode appears to write to it"
 	}
 	verdict, why := writer.InQuorum(self)
 	all := l.withPeers(f.others)
@@ -134,7 +134,7 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 		reason = fmt.Sprintf("%s; the other nodes are not known: %v", p.Reason, f.err)
 	case quorum.NoWriter(f.others.Nodes, all) == quorum.Yes:
 		why.Kind = ""
-		reason = "not known yet: the other nodes are asked again"
+		reason = "not known yet: polling the other nodes again to confirm that no NameNode is writing"
 	case open >= 0:
 		reason = fmt.Sprintf("%s; %s may have the active NameNode's segment open", p.Reason, f.others.Answers[open].Name)
 	default:

@@ -290,7 +290,7 @@ func TestUnavailablePeers(t *testing.T) {
 // that no NameNode is writing.
 func TestQuorumWithoutOpenSegment(t *testing.T) {
 	withFixture(t, func(s *fixture) {
-		s.wantInQuorum(false, "the other nodes are asked again")
+		s.wantInQuorum(false, "polling the other nodes again")
 		time.Sleep(tickInterval)
 		s.wantInQuorum(false, "this node is not formatted")
 		s.setPeerResponse(quorum.Node{Error: "not formatted", Unformatted: true, Writing: quorum.No})

@@ -50,7 +50,7 @@ func (w *callWatch) check(now time.Time) {
 	w.calls.Store(&after)
 	for jid, c := range before {
 		if c.warned && after[jid].number != c.number {
-			w.log.Info("the call that took long has ended", "jid", jid, "op", c.op, "lasted_ms", now.Sub(c.since).Milliseconds())
+			w.log.Info("the slow call has finished", "jid", jid, "op", c.op, "lasted_ms", now.Sub(c.since).Milliseconds())
 		}
 	}
 	for jid, c := range after {

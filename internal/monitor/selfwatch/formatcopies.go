@@ -44,10 +44,11 @@ func expireFormatCopies(ctx context.Context, journals func() []*journal.Journal,
 			for _, d := range dropped {
 				dir := path.Join(root, d.Name)
 				delete(known, dir)
-				log.Info("the copy of a replaced journal was deleted", "jid", j.ID(), "dir", dir, "reason", d.Reason)
+				log.Info("deleted the saved copy of a journal that a format or undo-format replaced",
+					"jid", j.ID(), "dir", dir, "reason", d.Reason)
 			}
 			if err != nil && !failing[root] {
-				log.Warn("the copy of a replaced journal cannot be deleted", "jid", j.ID(), "error", err)
+				log.Warn("cannot delete the saved copy of a journal that a format or undo-format replaced", "jid", j.ID(), "error", err)
 			}
 			failing[root] = err != nil
 		}

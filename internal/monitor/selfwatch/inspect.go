@@ -90,13 +90,13 @@ func logHealthChanges(log *slog.Logger, was, now jnserver.JournalHealth) {
 	case was.DiskError == nil && now.DiskError != nil:
 		logFault("the disk of a journal takes no writes", "jid", now.JournalID, "error", now.DiskError)
 	case was.DiskError != nil && now.DiskError == nil:
-		log.Info("the disk of a journal takes writes again", "jid", now.JournalID)
+		log.Info("the disk of a journal is writable again", "jid", now.JournalID)
 	}
 	switch {
 	case now.OpenError != nil && fmt.Sprint(was.OpenError) != now.OpenError.Error():
 		logFault("a journal or one of its small files cannot be read", "jid", now.JournalID, "error", now.OpenError)
 	case was.OpenError != nil && now.OpenError == nil:
-		log.Info("the journal and its small files are read again", "jid", now.JournalID)
+		log.Info("the journal and its metadata files are readable again", "jid", now.JournalID)
 	}
 	if was.Newest.Name == "" && now.Newest.Name != "" {
 		logFault("the newest log segment is not on the disk as it was written",
