@@ -473,9 +473,9 @@ var fsckPaths = []struct{ name, words string }{
 	{"the last segment is finalized", "finalize "},
 	{"no vote, as the node has only joined", "this node does not vote, and too few nodes"},
 	{"no vote, as a node is silent", "may have more edits"},
-	{"no vote, as copies contradict each other", "conflicts with that of"},
+	{"no vote, as copies contradict each other", "conflicts with the copy from"},
 	{"no vote, as committed txids are gone", "are committed, and no node has them"},
-	{"no vote, as damage may hide edits", "its vote, but no source has what"},
+	{"no vote, as damage may hide edits", "node's vote, but no usable copy has"},
 	{"no vote, as a segment is missing", "while it lacks a segment"},
 }
 

@@ -248,7 +248,7 @@ var repairPaths = []struct{ name, message, detail string }{
 	{"holes filled from other nodes", "a damaged segment was repaired", "peers=10."},
 	{"a decided copy replaces one in progress", "the end of a damaged segment was cut off", "has decided on"},
 	{"cut for a later writer", "the end of a damaged segment was cut off", "from a later NameNode"},
-	{"torn batch cut", "the end of a damaged segment was cut off", "each hole looks unwritten"},
+	{"torn batch cut", "the end of a damaged segment was cut off", "partly written on every node"},
 	{"repair fails, and is tried again", "a damaged segment cannot be repaired", ""},
 	{"holes of a recovery's download filled", "cannot download the segment of a recovery", "come from other copies"},
 	{"a recovery's download from another source", "cannot download the segment of a recovery", "error=Image transfer"},

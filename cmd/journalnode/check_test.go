@@ -93,7 +93,7 @@ func TestCheck_Download(t *testing.T) {
 	defer proxy.Close()
 	own := nodetest.FreePort(t)
 	wantCheck(t, newCheckCmd(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", own,
-		"dfs.namenode.shared.edits.dir", "qjournal://"+own+";"+peer.rpc+"/ns1")), "failed +peer .*403.*a failover may need that")
+		"dfs.namenode.shared.edits.dir", "qjournal://"+own+";"+peer.rpc+"/ns1")), "failed +peer .*403.*a failover may need downloads")
 }
 
 // TestCheck_PermissionsAndMounts: check reports wrong file ownership and permissions, low disk space and unsuitable

@@ -94,11 +94,11 @@ func TestHealthCheckResponses(t *testing.T) {
 			"openError":"x\ty"}]}`), 1, `): a\u202eb\u009b31m\x1b[2J \u200bc: x y`},
 		{"other fields", respondWith(200, `{"more":[[{"a":[1,{}]}],null],"status":"ok","ready":true,"journals":[{"jid":"a","sync":{"x":[2]}}]}`),
 			0, "healthy: 1 journal in order"},
-		{"too deep", respondWith(200, strings.Repeat(`{"a":[`, 200)), 1, "which is not a JournalNode's answer"},
-		{"cut short", respondWith(200, `{"status":"ok","ready":true,"journals":[{"jid":"a"}`), 1, "which is not a JournalNode's answer"},
-		{"503 of something else", respondWith(503, "<html>\nno backend"), 1, `503 Service Unavailable, which is not a JournalNode's answer: "<html>\nno backend"`},
-		{"200 of something else", respondWith(200, "<html>welcome"), 1, "which is not a JournalNode's answer"},
-		{"200 with other JSON", respondWith(200, `{"ok":true}`), 1, "which is not a JournalNode's answer"},
+		{"too deep", respondWith(200, strings.Repeat(`{"a":[`, 200)), 1, "but does not seem to be a JournalNode"},
+		{"cut short", respondWith(200, `{"status":"ok","ready":true,"journals":[{"jid":"a"}`), 1, "but does not seem to be a JournalNode"},
+		{"503 of something else", respondWith(503, "<html>\nno backend"), 1, `503 Service Unavailable, but does not seem to be a JournalNode: "<html>\nno backend"`},
+		{"200 of something else", respondWith(200, "<html>welcome"), 1, "but does not seem to be a JournalNode"},
+		{"200 with other JSON", respondWith(200, `{"ok":true}`), 1, "but does not seem to be a JournalNode"},
 		{"ok with another code", respondWith(500, `{"status":"ok","ready":true}`), 1, "unhealthy: ok (500"},
 		{"elsewhere", func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != "/elsewhere" {
@@ -120,14 +120,14 @@ func TestHealthCheckResponses(t *testing.T) {
 					return
 				}
 			}
-		}, 1, "which is not a JournalNode's answer"},
+		}, 1, "but does not seem to be a JournalNode"},
 		{"without end", func(w http.ResponseWriter, _ *http.Request) {
 			for part := []byte(strings.Repeat("x", 1<<16)); ; {
 				if _, err := w.Write(part); err != nil {
 					return
 				}
 			}
-		}, 1, "which is not a JournalNode's answer"},
+		}, 1, "but does not seem to be a JournalNode"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -159,7 +159,7 @@ func TestHealthCheckOfJournals(t *testing.T) {
 		want         string
 	}{
 		{"login", `"ready":true,"journals":[{"jid":"a"}],` + login, 0, "no Kerberos ticket: refused"},
-		{"download", `"ready":true,"journals":[{"jid":"a"}],` + download, 0, "no downloads from jn2:8485: SHA1"},
+		{"download", `"ready":true,"journals":[{"jid":"a"}],` + download, 0, "cannot download segments from jn2:8485: SHA1"},
 		{"also a journal", `"ready":true,"journals":[{"jid":"a","spaceError":"full"}],` + login, 1, "a: full; no Kerberos ticket: refused"},
 		{"stopping", `"ready":false,"journals":[],` + login, 1, "unhealthy: "},
 		{"for an unknown reason", `"ready":true,"journals":[{"jid":"a"}]`, 1, "unhealthy: degraded"},
@@ -236,8 +236,8 @@ func TestHealthCheckInQuorum(t *testing.T) {
 		{respondWith(200, `{"inQuorum":false,"reason":"odd"}`), 1, "not in quorum: odd"},
 		{respondWith(503, `{"inQuorum":true,"reason":"odd"}`), 1, "not in quorum: odd"},
 		{respondWith(404, "<html>Not Found"), 1, "does not have /in-quorum (404 Not Found): it runs an older gojn, or the Java JournalNode"},
-		{respondWith(200, `{"status":"ok","ready":true}`), 1, "which is not a JournalNode's answer"},
-		{respondWith(503, `no backend`), 1, "which is not a JournalNode's answer"},
+		{respondWith(200, `{"status":"ok","ready":true}`), 1, "but does not seem to be a JournalNode"},
+		{respondWith(503, `no backend`), 1, "but does not seem to be a JournalNode"},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodGet || r.URL.Path != "/in-quorum" {

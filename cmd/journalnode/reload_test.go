@@ -40,7 +40,7 @@ func TestReload(t *testing.T) {
 	reload(exec.Command(executable, "reload"), pid, 0, "up to date", "nn")
 	policy(map[string]string{nodetest.QJournalACL: "hdfs", "security.qjournal.service.protocol.hosts": "10.0.0.0/99"})
 	reload(exec.Command(executable, "reload"), pid, 1, "10.0.0.0/99", "nn")
-	reload(exec.Command(executable, "reload"), os.Getpid(), 2, "takes no such requests", "nn") // a SIGHUP would kill this test
+	reload(exec.Command(executable, "reload"), os.Getpid(), 2, "no control socket", "nn") // a SIGHUP would kill this test
 
 	if os.Geteuid() == 0 {
 		other := exec.Command("/proc/self/fd/3", "reload") // the other user cannot access the binary's directory
@@ -48,7 +48,7 @@ func TestReload(t *testing.T) {
 		nodetest.Must(t, err)
 		defer func() { _ = program.Close() }()
 		other.ExtraFiles, other.SysProcAttr = []*os.File{program}, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
-		reload(other, pid, 1, "only root and the node's own user", "nn")
+		reload(other, pid, 1, "only root and the JournalNode's user", "nn")
 	}
 }
 

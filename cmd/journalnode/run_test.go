@@ -38,15 +38,15 @@ func TestStartFailures(t *testing.T) {
 			want: wantSubstrings("dfs.journalnode.edits.dir.ns1", "'some/dir' should be an absolute path", "set an absolute path")},
 		{name: "a file in place of the directory",
 			keys: func(t *testing.T) []string { return []string{"dfs.journalnode.edits.dir", file(t)} },
-			want: wantKeyAndValue("dfs.journalnode.edits.dir", "Not a directory", "name a directory")},
+			want: wantKeyAndValue("dfs.journalnode.edits.dir", "Not a directory", "use a directory")},
 		{name: "a file in place of the only nameservice's directory",
 			keys: func(t *testing.T) []string {
 				return []string{"dfs.nameservices", "ns1", "dfs.journalnode.edits.dir.ns1", file(t)}
 			},
-			want: wantKeyAndValue("dfs.journalnode.edits.dir.ns1", "Not a directory", "name a directory")},
+			want: wantKeyAndValue("dfs.journalnode.edits.dir.ns1", "Not a directory", "use a directory")},
 		{name: "a directory that cannot be created",
 			keys: func(t *testing.T) []string { return []string{"dfs.journalnode.edits.dir", file(t) + "/a/b"} },
-			want: wantKeyAndValue("dfs.journalnode.edits.dir", "Cannot create directory", "not a directory", "name a directory")},
+			want: wantKeyAndValue("dfs.journalnode.edits.dir", "Cannot create directory", "not a directory", "use a directory")},
 		{name: "RPC port in use",
 			keys: func(t *testing.T) []string {
 				return []string{"dfs.journalnode.rpc-address", nodetest.Listen(t).Addr().String()}
@@ -81,7 +81,7 @@ func TestStartFailures(t *testing.T) {
 			want: wantSubstrings("dfs.journalnode.https-address", "Does not contain a valid host:port authority: here", "set host:port")},
 		{name: "kerberos without a keytab",
 			keys: func(*testing.T) []string { return []string{"hadoop.security.authentication", "kerberos"} },
-			want: wantSubstrings("dfs.journalnode.keytab.file = ''", "name the file", "dfs.journalnode.kerberos.principal = ''", "set it")},
+			want: wantSubstrings("dfs.journalnode.keytab.file = ''", "set it to the path of this node's keytab", "dfs.journalnode.kerberos.principal = ''", "set it")},
 		{name: "authentication of an unknown kind",
 			keys: func(*testing.T) []string { return []string{"hadoop.security.authentication", "basic"} },
 			want: wantSubstrings("Invalid attribute value for hadoop.security.authentication of basic", "set simple")},
@@ -95,7 +95,7 @@ func TestStartFailures(t *testing.T) {
 				return []string{"hadoop.security.authorization", "true",
 					"hadoop.security.group.mapping", "com.acme.Groups", "security.qjournal.service.protocol.acl.blocked", "hdfs hadoop"}
 			},
-			want: wantSubstrings("hadoop.security.group.mapping = 'com.acme.Groups'", "not supported", "name users")},
+			want: wantSubstrings("hadoop.security.group.mapping = 'com.acme.Groups'", "not supported", "list users")},
 		{name: "HTTPS without ssl-server.xml",
 			keys: func(*testing.T) []string { return []string{"dfs.http.policy", "HTTPS_ONLY"} },
 			want: wantSubstrings("dfs.https.server.keystore.resource = 'ssl-server.xml'", "no such file: no configuration directory is given")},

@@ -126,9 +126,9 @@ func TestCheck_Version(t *testing.T) {
 		}
 
 		restartWith("cTime", "77")
-		nodeset.WantCheck(t, ctx, last, nil, "warning +version "+first.RPC+".*cTime 77 and not", "!ok +version")
+		nodeset.WantCheck(t, ctx, last, nil, "warning +version "+first.RPC+".*cTime 77 instead of", "!ok +version")
 		c.want(0, "journalnode safe-to-restart --wait --max-wait 1m") // Java accepts edits despite the different cTime.
-		c.want(0, "journalnode status", "the VERSION of "+last.RPC+" has cTime 77 and not")
+		c.want(0, "journalnode status", "the VERSION of "+last.RPC+" differs from .*cTime 77 instead of")
 
 		restartWith("namespaceID", "4711")
 		nodeset.WantCheck(t, ctx, last, nil, "failed +version "+first.RPC+".*VERSION of namespace 4711")

@@ -118,7 +118,7 @@ func TestCommands_JavaNodes(t *testing.T) {
 
 		c.damage(last)
 		c.want(1, "journalnode fsck --repair", last.RPC+" +damaged +1-5", "Next: .* stop the node")
-		c.want(2, "journalnode fsck --repair "+last.Edits, "a node has .* open")
+		c.want(2, "journalnode fsck --repair "+last.Edits, "a running node has .* open")
 		check(t, last.Stop())
 		c.want(0, "journalnode fsck --repair "+last.Edits, "repaired +1-5")
 		check(t, last.Start(ctx))
@@ -143,7 +143,7 @@ func TestCommands_Secure(t *testing.T) {
 		c.want(0, "journalnode status"+noKeytab, java.RPC+` +ok +1 +- +12 +0 +- .* java`, ours.RPC+` +ok +1 +11 +12 +0 +0 .* gojn`)
 		c.want(0, "journalnode fsck"+noKeytab, "in order; 6 intact")
 		c.want(0, noTicket+"journalnode fsck", "in order; 6 intact")
-		c.want(2, noTicket+"journalnode status"+noKeytab, "needs a ticket: .*run kinit")
+		c.want(2, noTicket+"journalnode status"+noKeytab, "needs a Kerberos ticket: .*run kinit")
 		c.want(2, "KRB5CCNAME=KEYRING:persistent:0 journalnode status"+noKeytab, "caches of type KEYRING cannot be read")
 		c.want(0, "curl -sf --negotiate -u : "+ours.HTTP+"/ | grep -c 'Takes part in the quorum'")
 		c.want(22, "curl -sf "+ours.HTTP+"/segments?jid=ns1")

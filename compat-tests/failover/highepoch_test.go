@@ -33,7 +33,7 @@ func promisedEpochTooHigh(t *testing.T, ctx context.Context, site *hadoop.Site) 
 	for round, more := range []int{1000, 1, 1000, 2} {
 		p.AwaitOps(20)
 		raisePromisedEpoch(p, j, more)
-		p.AwaitQuorum(j, false, "No roll ends that, one election does")
+		p.AwaitQuorum(j, false, "Rolling the edits does not help, but a failover does")
 
 		active, standby := p.Roles()
 		unheard := round%2 == 0 // In these rounds the node cannot respond in time.

@@ -173,7 +173,7 @@ func TestAddNodes_BothVote(t *testing.T) {
 		g := newGrownCluster(t, ctx, site, readRunbook(t), 1, 3)
 		g.added[0].run("one-vote")
 		third := g.Journals[2]
-		if _, err := g.added[1].try("one-vote"); err == nil || !strings.Contains(err.Error(), "without acknowledged edits") {
+		if _, err := g.added[1].try("one-vote"); err == nil || !strings.Contains(err.Error(), "without some acknowledged edits") {
 			t.Fatalf("the second new node may vote, too: %v", err)
 		}
 		g.AllowVote(third)

@@ -53,7 +53,7 @@ func TestRollAfterStart_SparesDeposedNameNode(t *testing.T) {
 		restartAsUnit(o, o.Journals[nodeset.NodeA], "nn2 "+hasRolled)
 		o.AwaitAll()
 		o.Writer.Kill()
-		restartAsUnit(o, o.Journals[nodeset.NodeA], "nn1 may have been deposed")
+		restartAsUnit(o, o.Journals[nodeset.NodeA], "nn1 may have been replaced")
 	})
 }
 

@@ -39,7 +39,7 @@ func generatedProperties(r *rand.Rand) string {
 
 // readAsLog4j and readAsMetrics return nil if the file is invalid.
 func readAsLog4j(path string) properties.Lists {
-	p, err := properties.ReadFile(path)
+	p, _, err := properties.ReadFile(path, nil)
 	e, lists := properties.Expander{Properties: p, System: map[string]string{"site": "one"}}, properties.Lists{}
 	for key := range p {
 		lists[key] = []string{e.Value(key)}
@@ -51,7 +51,7 @@ func readAsLog4j(path string) properties.Lists {
 }
 
 func readAsMetrics(path string) properties.Lists {
-	lists, _ := properties.ReadLists(path, func(name string) (string, bool) { return "one", name == "sys:site" })
+	lists, _, _ := properties.ReadLists(path, nil, func(name string) (string, bool) { return "one", name == "sys:site" })
 	return lists
 }
 

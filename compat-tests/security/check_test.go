@@ -32,15 +32,15 @@ func TestSecure_Check(t *testing.T) {
 				}
 			}
 		}
-		want("ok +kerberos: jn/jn1.* logs in", "ok +kerberos: its keytab decrypts a ticket", "ok +kerberos: .*HTTP/jn1", "ok +journal",
+		want("ok +kerberos: jn/jn1.* can log in", "ok +kerberos: the node's keytab decrypts a ticket", "ok +kerberos: .*HTTP/jn1", "ok +journal",
 			"ok +peer jn2.*has sent .* of txids 1-1", "ok +peer jn3.*has sent .* of txids 1-1", "ok +java: Hadoop 3.4.2 runs here",
 			"ok +version jn2", "ok +version jn3", "ok +monitoring: no unsupported monitoring is in use")
 		p.Write(2, java)
 
 		p.Kadmin("cpw", "-randkey", "HTTP/"+peer.Host)
-		want("failed +peer jn2.*a failover may need that", "ok +peer jn3")
+		want("failed +peer jn2.*a failover may need downloads", "ok +peer jn3")
 		p.Kadmin("cpw", "-randkey", "HTTP/"+java.Host)
-		want("failed +kerberos: .*NameNodes could not read edits")
+		want("failed +kerberos: .*NameNodes would be unable to read edits")
 		p.Kadmin("cpw", "-randkey", java.Principal)
 		want("failed +kerberos: .*cannot log in")
 	})

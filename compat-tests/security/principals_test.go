@@ -104,7 +104,7 @@ func TestSecure_TicketNeeded(t *testing.T) {
 		p.Kadmin("cpw", "-randkey", ours.Principal)
 		staysClosed()
 		p.Regenerate(ours.Principal)
-		p.AwaitLog(ours, "the node has logged in again")
+		p.AwaitLog(ours, "the node has logged in to Kerberos again")
 
 		t.Log("--- the HTTP key is stale")
 		for _, n := range nodes {
@@ -112,7 +112,7 @@ func TestSecure_TicketNeeded(t *testing.T) {
 		}
 		p.WantHTTPStatus(http.StatusOK, java, byName, p.NameNode)
 		p.Get(ours, byName, p.NameNode) // A ticket that the node cannot decrypt makes it query the KDC.
-		p.AwaitLog(ours, "NameNodes cannot show a ticket")
+		p.AwaitLog(ours, "NameNodes cannot authenticate")
 		for _, n := range nodes {
 			p.WantHTTPStatus(http.StatusOK, n, byName, nil)
 			p.WantHTTPStatus(http.StatusOK, n, byName, p.NameNode)
@@ -164,7 +164,7 @@ func TestSecure_RefusedLogin(t *testing.T) {
 		p.AwaitLog(ours, "the node cannot log in")
 		wantHealth(p, ours, "gojn_login_failing", ours.Principal+"@"+hadoop.Realm+" cannot log in with "+p.KeytabOf(ours.Principal))
 		p.Regenerate(ours.Principal)
-		p.AwaitLog(ours, "the node has logged in again")
+		p.AwaitLog(ours, "the node has logged in to Kerberos again")
 		wantHealth(p, ours, "gojn_login_failing", "")
 		p.CheckAdmission([]*isolated.Node{ours}, p.NameNode, true)
 

@@ -69,7 +69,7 @@ func TestExporter_TLS(t *testing.T) {
 func TestExporter_FailureOnlyWarns(t *testing.T) {
 	free, taken := nodetest.FreePort(t), nodetest.Listen(t).Addr().String()
 	for value, why := range map[string]string{
-		free + ":/no/such.yaml": "no such file", free + ":" + rulesFile(t, "rules: ["): "yaml", "9404": "write [HOST:]PORT:RULES",
+		free + ":/no/such.yaml": "no such file", free + ":" + rulesFile(t, "rules: ["): "yaml", "9404": "expected [HOST:]PORT:RULES",
 		free + ":" + rulesFile(t, "httpServer: {ssl: {}}"): "keyStore", taken + ":" + rulesFile(t, ""): "Port in use",
 	} {
 		n, _ := startNode(t, "gojn.jmx.exporter", value)

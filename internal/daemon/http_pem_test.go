@@ -46,10 +46,10 @@ func TestHTTPS_PEM(t *testing.T) {
 		change []string
 		want   []string
 	}{
-		"JKS under pem":    {[]string{"ssl.server.keystore.location", nodetest.StorePath(t, "rsa.jks")}, []string{"it is a JKS keystore", "set its type to jks", "ssl.server.keystore.type"}},
-		"PEM under jks":    {[]string{"ssl.server.truststore.type", "jks"}, []string{"ssl.server.truststore.location", "it is a PEM file", "set its type to pem"}},
+		"JKS under pem":    {[]string{"ssl.server.keystore.location", nodetest.StorePath(t, "rsa.jks")}, []string{"the file is a JKS keystore", "set its type to jks", "ssl.server.keystore.type"}},
+		"PEM under jks":    {[]string{"ssl.server.truststore.type", "jks"}, []string{"ssl.server.truststore.location", "the file is a PEM file", "set its type to pem"}},
 		"an encrypted key": {[]string{"ssl.server.keystore.keylocation", nodetest.StorePath(t, "encrypted.pem")}, []string{"is encrypted", "openssl pkey", "ssl.server.keystore.keylocation"}},
-		"no key":           {[]string{"ssl.server.keystore.keylocation", ""}, []string{"there must be one private key", "ssl.server.keystore.keylocation"}},
+		"no key":           {[]string{"ssl.server.keystore.keylocation", ""}, []string{"expected one private key", "ssl.server.keystore.keylocation"}},
 	} {
 		_, err := startFromConfDir(t, nodetest.SSLDir(t, nodetest.SecureSite(t), nodetest.With(two, c.change...), client))
 		for _, want := range c.want {

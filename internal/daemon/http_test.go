@@ -175,9 +175,9 @@ func TestHTTPS_InvalidKeystores(t *testing.T) {
 		"wrong password":   {[]string{"ssl.server.keystore.password", "nonono"}, nil, []string{"wrong password", "ssl.server.keystore.password"}},
 		"wrong keypass":    {[]string{"ssl.server.keystore.keypassword", "nonono"}, nil, []string{"the key 'jn' cannot be read", "ssl.server.keystore.keypassword"}},
 		"no key in it":     {[]string{"ssl.server.keystore.location", nodetest.StorePath(t, "trust.jks")}, nil, []string{"no private key"}},
-		"a type":           {[]string{"ssl.server.keystore.type", "bcfks"}, nil, []string{"type 'bcfks' are not read", "keytool -importkeystore -srckeystore"}},
+		"a type":           {[]string{"ssl.server.keystore.type", "bcfks"}, nil, []string{"type 'bcfks' are not supported", "keytool -importkeystore -srckeystore"}},
 		"trust store":      {[]string{"ssl.server.truststore.location", "/not/t.jks"}, nil, []string{"ssl.server.truststore.location = '/not/t.jks'", "no such file"}},
-		"trust store type": {[]string{"ssl.server.truststore.location", bad, "ssl.server.truststore.type", "dks"}, nil, []string{"type 'dks' are not read"}},
+		"trust store type": {[]string{"ssl.server.truststore.location", bad, "ssl.server.truststore.type", "dks"}, nil, []string{"type 'dks' are not supported"}},
 		"the client's":     {nil, []string{"ssl.client.truststore.password", "nonono"}, []string{"ssl.client.truststore.location", "ssl-client.xml", "wrong password"}},
 	} {
 		_, err := startFromConfDir(t, nodetest.SSLDir(t, nodetest.SecureSite(t), nodetest.ServerKeys(t, c.server...), nodetest.ClientKeys(t, c.client...)))

@@ -187,7 +187,7 @@ func TestSecureStartRejectsBadCredentials(t *testing.T) {
 		want string
 	}{
 		{[]string{"dfs.journalnode.keytab.file", r.Keytab("HTTP/h1")}, "the keytab has no key of jn/h1@EXAMPLE.COM, only of HTTP/h1@EXAMPLE.COM"},
-		{[]string{"hadoop.http.authentication.signature.secret.file", empty}, "is empty: every client could sign a cookie"},
+		{[]string{"hadoop.http.authentication.signature.secret.file", empty}, "is empty: any client could forge"},
 	} {
 		err := r.startError(c.keys...)
 		wantError(t, c.keys[0], err, c.want)

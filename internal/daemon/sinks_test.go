@@ -40,7 +40,7 @@ func TestMetricsSinks(t *testing.T) {
 			})
 		}
 		n.shutdown()
-		warned, fed := n.log.Matching("level=WARN", "the sink ", hadoopconf.MonitoringKey), n.log.Matching("a sink gets metrics")
+		warned, fed := n.log.Matching("level=WARN", "the sink ", hadoopconf.MonitoringKey), n.log.Matching("sending metrics to a sink")
 		if len(warned)+len(fed) != 2 || (len(fed) == 2) != on || n.log.Matching("stop: ") != nil {
 			t.Errorf("key %t:\n%s", on, n.log.Text())
 		}

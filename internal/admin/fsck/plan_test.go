@@ -360,7 +360,7 @@ func TestPlan_Tail(t *testing.T) {
 
 		"a damaged committed txid": {own: "bad=committed-txid 1-5 6+8", others: ",", want: "1-5 6+8 c=5", says: "the last txid before"},
 		"a damaged record":         {own: noWriter + "bad=paxos/1 1-5", others: "1-5, 1-5", want: "wiped 1-5", saysNot: "remove paxos"},
-		"it went back":             {own: "1-5", others: "wiped, 1-5 6-10 c=10", want: "back 1-5 6-10", says: "lacks what a majority once had"},
+		"it went back":             {own: "1-5", others: "wiped, 1-5 6-10 c=10", want: "back 1-5 6-10", says: "has lost committed edits or a promised epoch"},
 
 		"the longest":           {own: noWriter + "1-5 6+8", others: "1-5 6+10, wiped", want: "back 1-5 6-10", says: "start a NameNode", saysNot: "GIVE UP"},
 		"with its holes filled": {own: noWriter + "1-5 6+10!8", others: "1-5 6+9, wiped", want: "back 1-5 6-10"},
