@@ -109,13 +109,13 @@ func (n *Node) Health() []JournalHealth {
 		switch {
 		case h.Participation.Writing:
 		case h.OpenError != nil:
-			h.Participation.Reason = "it cannot be read: " + h.OpenError.Error()
+			h.Participation.Reason = "the journal cannot be read: " + h.OpenError.Error()
 		case slices.Contains(notOpen, jid) && h.Unused:
-			h.Participation.Reason = "the configuration does not name it, and no NameNode has called for it"
+			h.Participation.Reason = "the journal is not in the configuration, and no NameNode has requested it"
 		case slices.Contains(notOpen, jid):
-			h.Participation.Reason = "it is on the disk and not open yet"
+			h.Participation.Reason = "the journal exists on disk but is not open yet"
 		case !h.Formatted:
-			h.Participation.Reason = "it is not formatted here"
+			h.Participation.Reason = "the journal is not formatted on this node"
 		}
 		list = append(list, h)
 	}

@@ -181,9 +181,9 @@ func (r *removedSegments) addTo(h *JournalHealth, s *journal.Snapshot) {
 		return
 	}
 	last := (*r)[len(*r)-1]
-	reason := "its file was removed from the disk, and no other node has sent it yet"
+	reason := "the segment file was removed from the disk, and has not been downloaded from another node yet"
 	if len(*r) > 1 {
-		reason += fmt.Sprintf("; the same goes for %d more", len(*r)-1)
+		reason += fmt.Sprintf("; other segments also missing: %d", len(*r)-1)
 	}
 	others := slices.DeleteFunc(slices.Clone(h.Bad), func(b journal.BadSegment) bool { return b.Name == last.Name })
 	h.Bad = append(others, journal.BadSegment{First: last.First, Name: last.Name, Reason: reason, Trust: journal.Missing})

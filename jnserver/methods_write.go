@@ -56,7 +56,7 @@ func (n *Node) heartbeat(_ context.Context, c call, _ *pb.HeartbeatRequestProto)
 	if err == nil && c.reqInfo.Epoch == c.journal.Snapshot().Writer {
 		// Java's IPCLoggerChannel sends heartbeats instead of edits to an out-of-sync node until the next roll.
 		n.reportNotWriting(c.journal.ID(),
-			"the active NameNode sends heartbeats instead of edits; it writes here again after its next roll")
+			"the active NameNode considers this node out of sync, and sends heartbeats instead of edits until the next roll")
 	}
 	return &pb.HeartbeatResponseProto{}, err
 }

@@ -65,7 +65,7 @@ func (w *writerTracker) forJournal(jid string) *writerState {
 }
 
 func newWriterState() *writerState {
-	const reason = "no NameNode has started a segment here since the node started; the next roll does"
+	const reason = "no NameNode has started a segment here since the node started; waiting for the next roll"
 	return &writerState{Participation: Participation{Reason: reason}}
 }
 

@@ -53,8 +53,8 @@ func TestParticipationEvents(t *testing.T) {
 	_ = c.start(1, 5)
 	want("another segment", "part 5")
 	_ = c.newEpoch(2, nil)
-	want("another writer", "none: epoch 2 was promised")
-	if p := n.Health()[0].Participation; p.Writing || p.Reason != "epoch 2 was promised" {
+	want("another writer", "none: a NameNode is taking over with epoch 2")
+	if p := n.Health()[0].Participation; p.Writing || p.Reason != "a NameNode is taking over with epoch 2" {
 		t.Errorf("%+v", p)
 	}
 }

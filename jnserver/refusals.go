@@ -78,14 +78,14 @@ func (n *Node) recordRefused(c *hadooprpc.Call, method, key string, req any, err
 	if fromWriter {
 		// Include the epoch, so that the event for a different writer has a different Cause.
 		cause += fmt.Sprintf(" (epoch %d)", r.GetReqInfo().GetEpoch())
-		n.reportIfWritingStopped(jid, req, storage.Epoch(r.GetReqInfo().GetEpoch()), method+" was refused: "+reason)
+		n.reportIfWritingStopped(jid, req, storage.Epoch(r.GetReqInfo().GetEpoch()), "the "+method+" call was refused: "+reason)
 	}
 	// A NameNode that is becoming active first calls getJournalState and newEpoch, which carry no RequestInfo.
 	fromWriter = fromWriter || method == "getJournalState" || method == "newEpoch"
 	if !fromWriter {
 		problem = nil
 	} else if problem != nil {
-		problem.text = fmt.Sprintf("%s of %s was refused: %s; %s", method, c.RemoteHost(), reason, remedy)
+		problem.text = fmt.Sprintf("the %s call from %s was refused: %s; %s", method, c.RemoteHost(), reason, remedy)
 	}
 	if n.isKnownJournal(jid) {
 		n.writers.recordRefused(jid, Refusal{Call: method, Reason: reason, Client: c.RemoteHost()}, problem)
@@ -106,7 +106,7 @@ func (n *Node) reportIfWritingStopped(jid string, req any, epoch storage.Epoch, 
 	_, writes := req.(*pb.JournalRequestProto)
 	_, finalizes := req.(*pb.FinalizeLogSegmentRequestProto)
 	if writes || (finalizes && !j.Snapshot().IsWriting) {
-		n.reportNotWriting(jid, reason+"; the next roll begins a new segment")
+		n.reportNotWriting(jid, reason+"; the NameNode tries this node again at the next roll")
 	}
 }
 
@@ -127,7 +127,7 @@ func (n *Node) remedy(jid, host string, req any, err error) (string, *writerProb
 	case errors.As(err, &path), errors.As(err, &link):
 		return "repair that path, or its permissions for the user of this process; a restart is not needed", &writerProblem{fileErr: err}
 	case javaerr.ClassOf(err) == javaerr.JournalNotFormatted:
-		return "in a new cluster, format it (hdfs namenode -initializeSharedEdits); " +
+		return "in a new cluster, format the journal (hdfs namenode -initializeSharedEdits); " +
 			"otherwise restore this node as one that has lost its disk", &writerProblem{unformatted: true}
 	case isNewEpoch && j != nil && j.Snapshot().Formatted():
 		requested := storageInfo(newEpoch.GetNsInfo().GetStorageInfo())

@@ -109,7 +109,7 @@ func (r *fetchRound) fetch(ctx context.Context, m journal.MissingSegment) {
 		case errors.Is(err, storage.ErrNotTheSegment):
 			r.badCopies.Store(id, time.Now())
 			r.limitedLog.Log(slog.LevelError, "bad "+from.peer.String()+name,
-				"another node's copy of a segment is bad: trying the other nodes; look at that node's disk", args...)
+				"another node's copy of a segment is corrupt or incomplete: trying the other nodes; check that node's disk", args...)
 		case errors.Is(err, storage.ErrDisputed):
 			r.badCopies.Store(id, time.Now())
 			r.limitedLog.Log(slog.LevelError, "disputed "+from.peer.String()+name,
@@ -198,7 +198,7 @@ func (r *fetchRound) logResult(err error, took time.Duration) {
 			level = slog.LevelWarn
 		}
 		r.limitedLog.LogCause(level, "fetching", err.Error(),
-			"segments cannot be fetched because of an error on this node: trying again, repair its cause", append(args, "error", err)...)
+			"segments cannot be fetched because of an error on this node: retrying until it is fixed", append(args, "error", err)...)
 	case missing > 0:
 		r.limitedLog.LogCause(slog.LevelWarn, "fetching", "",
 			"some segments could not be fetched from any node: trying again soon", args...)

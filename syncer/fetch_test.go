@@ -28,7 +28,7 @@ func TestBadCopy(t *testing.T) {
 		b := newTestNode(t, c, nil).format().start()
 		advanceTime(20 * time.Minute)
 		b.wantSegments("[[1,3] [4,6]]")
-		if n := b.log.count("another node's copy of a segment is bad"); n < 1 || n > 4 {
+		if n := b.log.count("another node's copy of a segment is corrupt"); n < 1 || n > 4 {
 			t.Errorf("%d lines of bad copies:\n%s", n, b.log.text.String())
 		}
 		if st := b.s.Status()[0]; st.Missing != 1 || st.Failed == 0 || st.Fetching != 0 {

@@ -60,7 +60,7 @@ func (s *Syncer) tryFormat(ctx context.Context, ref peers.Journal, log *slog.Log
 	if err := s.cfg.Node.FormatLikePeer(ref.ID, ref.Nameservice, found.info); err != nil {
 		return false, err
 	}
-	log.Info("the journal is formatted after another node", "peer", found.peer, "namespace", found.info)
+	log.Info("the journal was formatted with another node's storage info", "peer", found.peer, "namespace", found.info)
 	// Adopt the peers' promised epoch immediately, so that the new journal shows that a NameNode has been active.
 	// Otherwise, several new nodes that cannot reach an old node would conclude from each other's responses that the
 	// journal has never been written.
@@ -106,7 +106,7 @@ func (s *Syncer) findFormattedPeer(ctx context.Context, ref peers.Journal) (foun
 		}
 		sameNamespace := a.info.NamespaceID == found.info.NamespaceID && a.info.ClusterID == found.info.ClusterID
 		if found.info.NamespaceID != 0 && !sameNamespace {
-			return formattedPeer{}, fmt.Errorf("%s has the journal of namespace %s, %s that of %s",
+			return formattedPeer{}, fmt.Errorf("the other nodes disagree on the journal's namespace: %s has %s, but %s has %s",
 				found.peer, found.info, a.peer, a.info)
 		}
 		a.promised = max(a.promised, found.promised)

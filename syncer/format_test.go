@@ -51,7 +51,7 @@ func TestFormatRequiresUsedAndConsistentPeers(t *testing.T) {
 				if s.Formatted() != c.wants || c.wants && s.Promised != 3 {
 					t.Errorf("formatted: %t, promised %d", s.Formatted(), s.Promised)
 				}
-				if disputed := b.log.count("has the journal of namespace") > 0; disputed != c.disputed {
+				if disputed := b.log.count("disagree on the journal's namespace") > 0; disputed != c.disputed {
 					t.Errorf("disputed: %t, want %t", disputed, c.disputed)
 				}
 			})

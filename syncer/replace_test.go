@@ -58,7 +58,7 @@ func TestConflictingLocalEditsAreKept(t *testing.T) {
 				advanceTime(10 * time.Minute)
 				b.wantSegments("[]")
 				bad := b.node.Health()[0].Bad
-				if len(bad) != 1 || !strings.Contains(bad[0].Reason, storage.InProgressName(1)+" here and "+storage.FinalizedName(1, 3)) {
+				if len(bad) != 1 || !strings.Contains(bad[0].Reason, storage.InProgressName(1)+" and "+storage.FinalizedName(1, 3)) {
 					t.Errorf("health has %v", bad)
 				}
 				if !b.hasFile(storage.InProgressName(1)) || b.s.Status()[0].Disputed != 1 || len(c.downloads()) != 1 {

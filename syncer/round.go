@@ -161,7 +161,7 @@ type peerManifests struct {
 
 // errOtherCluster indicates that the configured JournalNodes do not include this node, and so belong to another
 // cluster.
-var errOtherCluster = errors.New("all nodes of dfs.namenode.shared.edits.dir have answered, and none of them is this one: " +
+var errOtherCluster = errors.New("this node is not among the JournalNodes in dfs.namenode.shared.edits.dir: " +
 	"correct the key and restart the node")
 
 // queryManifests requests the manifests of all peers concurrently. It returns an error if the peers are unknown, if all
@@ -202,11 +202,11 @@ func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, er
 		key := "asking " + peer.String()
 		if errs[i] != nil {
 			s.limitedLog.LogCause(slog.LevelWarn, key, string(javaerr.ClassOf(errs[i])),
-				"a JournalNode cannot be asked which segments it has: trying again in each round", "peer", peer, "error", errs[i])
+				"cannot list the segments of another JournalNode: trying again in each sync round", "peer", peer, "error", errs[i])
 			continue
 		}
 		if s.limitedLog.Forget(key) {
-			s.log.Info("a JournalNode answers again", "peer", peer)
+			s.log.Info("a JournalNode is responding again", "peer", peer)
 		}
 		offer := journal.SyncOffer{Segments: manifests[i].Segments, Committed: manifests[i].Committed}
 		a.sources = append(a.sources, &source{peer: peer, url: manifests[i].URL})
@@ -215,7 +215,7 @@ func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, er
 	a.trusted = s.trustPeers || list.HasSelf(errs)
 	switch {
 	case others > 0 && len(a.sources) == 0:
-		return a, errors.New("no other node has answered")
+		return a, errors.New("no other JournalNode has returned its list of segments")
 	case !a.trusted && !slices.ContainsFunc(errs, mayBeSelf):
 		s.limitedLog.Log(slog.LevelWarn, "elsewhere", "segments that are missing here are not fetched", "error", errOtherCluster)
 		return a, errOtherCluster
@@ -250,14 +250,14 @@ func (s *journalSyncer) logUnfetched(plan journal.SyncPlan, sources []*source) {
 	if len(plan.Waiting) > 0 {
 		first := plan.Waiting[0]
 		s.limitedLog.Log(slog.LevelInfo, "waiting",
-			"segments of other nodes are not fetched before the active NameNode reports that they are committed",
+			"missing segments will be fetched once the active NameNode reports that they are committed",
 			"segments", len(plan.Waiting), "first", first.First, "last", first.Last, "committed", plan.Committed)
 	} else {
 		s.limitedLog.Forget("waiting")
 	}
 	if len(plan.Disputed) == 0 {
 		if s.limitedLog.Forget("disputed") {
-			s.log.Info("the segments of all nodes fit together again")
+			s.log.Info("the nodes' segments no longer conflict")
 		}
 		return
 	}

@@ -132,13 +132,13 @@ func TestRounds(t *testing.T) {
 				t.Errorf("%d questions in two hours", c.manifestRequests)
 			}
 		})
-		if n := b.log.count("a JournalNode cannot be asked"); n != 3 {
+		if n := b.log.count("cannot list the segments of another JournalNode"); n != 3 {
 			t.Errorf("%d lines of a node that is down", n)
 		}
 		before := strings.Count(b.log.text.String(), "\n")
 		c.change(func() { down.down = false })
 		advanceTime(time.Hour)
-		if n := strings.Count(b.log.text.String(), "\n") - before; n != 1 || b.log.count("a JournalNode answers again") != 1 {
+		if n := strings.Count(b.log.text.String(), "\n") - before; n != 1 || b.log.count("a JournalNode is responding again") != 1 {
 			t.Errorf("%d lines:\n%s", n, b.log.text.String())
 		}
 	})

@@ -101,9 +101,9 @@ func (j *Journal) Store(layout int32, first editlog.TxID, count int64, records [
 	switch {
 	case last == nil:
 	case j.layout != layout:
-		lost = fmt.Sprintf("layout version %d follows %d", layout, j.layout)
+		lost = fmt.Sprintf("the layout version changed to %d from %d", layout, j.layout)
 	case last.next != first:
-		lost = fmt.Sprintf("it ended at txid %d, the next batch begins at %d", last.next-1, first)
+		lost = fmt.Sprintf("the cache ended at txid %d, but the next batch begins at %d", last.next-1, first)
 	case len(records) <= cap(last.data)-len(last.data):
 		last.data = append(last.data, records...)
 		last.next = next
@@ -131,10 +131,10 @@ func (j *Journal) Store(layout int32, first editlog.TxID, count int64, records [
 // able to split it into operations.
 func (j *Journal) checkCacheable(layout int32, first editlog.TxID, count int64, records []byte) error {
 	if !editlog.HasLengths(layout) {
-		return fmt.Errorf("operations of layout version %d have no length", layout)
+		return fmt.Errorf("operations of layout version %d cannot be cached because they have no length field", layout)
 	}
 	if int64(len(records)) > j.cache.capacity {
-		return fmt.Errorf("the batch at txid %d has %d bytes, more than the capacity of %d", first, len(records), j.cache.capacity)
+		return fmt.Errorf("the batch at txid %d has %d bytes, more than the cache's capacity of %d", first, len(records), j.cache.capacity)
 	}
 	if err := editlog.CheckBatch(records, first, count); err != nil {
 		return fmt.Errorf("the batch at txid %d is malformed: %w", first, err)

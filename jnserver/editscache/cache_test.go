@@ -247,13 +247,13 @@ func TestStoreReportsLoss(t *testing.T) {
 	}{
 		{c.put(1, 2, 100), ""},
 		{c.put(3, 3, 100), ""},
-		{c.put(5, 5, 100), "it ended at txid 3, the next batch begins at 5"},
-		{c.Store(-68, 6, 1, ops(6, 6, 100)), "layout version -68 follows -67"},
+		{c.put(5, 5, 100), "the cache ended at txid 3, but the next batch begins at 5"},
+		{c.Store(-68, 6, 1, ops(6, 6, 100)), "the layout version changed to -68 from -67"},
 		{c.Store(-68, 7, 1, []byte("x")), "the batch at txid 7 is malformed"},
 		{c.Store(-68, 8, 1, []byte("x")), ""},
 		{c.Store(-68, 9, 200, ops(9, 208, 100)), ""},
 		{c.Store(-68, 209, 1, ops(209, 209, 100)), ""},
-		{c.Store(-68, 210, 200, ops(210, 409, 100)), "has 20000 bytes, more than the capacity of 10000"},
+		{c.Store(-68, 210, 200, ops(210, 409, 100)), "has 20000 bytes, more than the cache's capacity of 10000"},
 		{c.Store(-50, 410, 1, nil), ""},
 	} {
 		if !strings.Contains(step.got, step.want) || step.want == "" && step.got != "" {

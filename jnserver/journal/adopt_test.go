@@ -310,11 +310,12 @@ func TestAlterationsAreReported(t *testing.T) {
 	must(t, j.DiscardSegments(4))
 	want := []string{
 		"formatted.tmp renamed to current: format",
-		"edits_inprogress_001 cut to 71 bytes: finalizeLogSegment",
+		"edits_inprogress_001 truncated to 71 bytes: finalizeLogSegment",
 		"edits_inprogress_001 renamed to edits_001-003: finalizeLogSegment",
 		"edits_inprogress_004.epoch=2 renamed to edits_inprogress_004: acceptRecovery",
-		"edits.sync/edits_004-007 renamed to edits_004-007: another node has finalized it, and nothing here contradicts it",
-		"edits_inprogress_004 renamed to edits_inprogress_004.stale: the segment is finalized as edits_004-007, which does not contradict it",
+		"edits.sync/edits_004-007 renamed to edits_004-007: another node has finalized the segment, and no local file conflicts with it",
+		"edits_inprogress_004 renamed to edits_inprogress_004.stale: " +
+			"the finalized segment edits_004-007 supersedes this in-progress segment",
 		"edits_001-003 removed: purgeLogs",
 		"edits_004-007 renamed to edits_004-007.trash: discardSegments",
 	}

@@ -175,38 +175,39 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		told     []string
 	}{
 		"shorter than the open one": {func(n *watchedNode) { n.open(10, 20); n.put(10, 19) },
-			three + " [10,20]", []string{"rejected edits_10-19: a NameNode is writing"}},
+			three + " [10,20]", []string{"rejected edits_10-19: the file's txids conflict with edits_inprogress_10"}},
 		"only the open one's first txid": {func(n *watchedNode) { n.open(10, 20); n.put(10, 10) },
-			three + " [10,20]", []string{"rejected edits_10-10: a NameNode is writing"}},
+			three + " [10,20]", []string{"rejected edits_10-10: the file's txids conflict with edits_inprogress_10"}},
 		"nothing is known to be committed": {func(n *watchedNode) {
 			must(n.t, n.j.Close())
 			must(n.t, n.mem.Remove(currentDir+"committed-txid"))
 			n.restart()
 			n.putEnded(10, 12)
-		}, three, []string{"waits edits_10-12: no later segment is here"}},
+		}, three, []string{"waits edits_10-12: the file's last txid 12 is not known to be committed"}},
 		"between the halves of an upgrade": {func(n *watchedNode) { must(n.t, n.j.DoPreUpgrade()); n.put(4, 7) }, three, nil},
 		"shorter than one in progress": {func(n *watchedNode) { n.open(10, 20); n.restart(); n.put(10, 19) },
-			three + " [10,20]", []string{"rejected edits_10-19: only a recovery"}},
+			three + " [10,20]", []string{"rejected edits_10-19: edits_inprogress_10 is still in progress"}},
 		"after one in progress": {func(n *watchedNode) { n.open(10, 11); n.restart(); n.putEnded(12, 14) },
-			three + " [10,11]", []string{"waits edits_12-14: only a recovery"}},
-		"beyond the newest": {func(n *watchedNode) { n.putEnded(10, 12) }, three, []string{"waits edits_10-12: no later segment is here, and txid 12"}},
+			three + " [10,11]", []string{"waits edits_12-14: edits_inprogress_10 is still in progress"}},
+		"beyond the newest": {func(n *watchedNode) { n.putEnded(10, 12) }, three, []string{"waits edits_10-12: the file's last txid 12"}},
 		"committed, but others may have more": {func(n *watchedNode) {
 			n.w.Committed = 20
 			must(n.t, n.j.Heartbeat(n.w.Info()))
 			n.put(10, 19)
-		}, three, []string{"waits edits_10-19: it neither ends"}},
+		}, three, []string{"waits edits_10-19: the file may be incomplete"}},
 		"overlapping": {func(n *watchedNode) { lose(n, 4); n.put(4, 7); n.put(3, 6) }, "[1,3] [7,9]",
-			[]string{"rejected edits_4-7: it overlaps edits_7-9", "rejected edits_3-6: it overlaps edits_1-3"}},
-		"short of the next segment": {func(n *watchedNode) { lose(n, 4); n.put(4, 5) }, "[1,3] [7,9]", []string{"waits edits_4-5: it neither ends"}},
-		"ended, before a gap":       {func(n *watchedNode) { n.open(20, 20); n.putEnded(10, 12) }, three + " [10,12] [20,20]", []string{"adopted edits_10-12"}},
+			[]string{"rejected edits_4-7: the file overlaps edits_7-9", "rejected edits_3-6: the file overlaps edits_1-3"}},
+		"short of the next segment": {func(n *watchedNode) { lose(n, 4); n.put(4, 5) }, "[1,3] [7,9]",
+			[]string{"waits edits_4-5: the file may be incomplete"}},
+		"ended, before a gap": {func(n *watchedNode) { n.open(20, 20); n.putEnded(10, 12) }, three + " [10,12] [20,20]", []string{"adopted edits_10-12"}},
 		"with other edits than a stale one": {func(n *watchedNode) {
 			stale(n)
 			writeTo(n.t, n.mem, finalPath(10, 19), slices.Concat(segmentFile(10, 10), frameWith(11, "else"), frames(12, 19)))
-		}, three + " [20,20]", []string{"waits edits_10-19: edits_inprogress_10 here and edits_10-19 have other edits"}},
+		}, three + " [20,20]", []string{"waits edits_10-19: the local file edits_inprogress_10 and edits_10-19 contain different edits"}},
 		"two for one gap": {func(n *watchedNode) { lose(n, 4); n.put(4, 5); n.put(4, 6) }, three,
-			[]string{"rejected edits_4-5: it overlaps edits_4-6", "adopted edits_4-6"}},
+			[]string{"rejected edits_4-5: the file overlaps edits_4-6", "adopted edits_4-6"}},
 		"in progress": {func(n *watchedNode) { writeTo(n.t, n.mem, currentDir+storage.InProgressName(10), segmentFile(10, 12)) },
-			three, []string{"waits edits_inprogress_10: it is not finalized"}},
+			three, []string{"waits edits_inprogress_10: the file is an in-progress segment"}},
 		"other ranges for a removed one": {func(n *watchedNode) { n.remove(4, 6); n.put(4, 4); n.put(5, 6) }, "[1,3] [4,4] [5,6] [7,9]",
 			[]string{"adopted edits_4-4", "adopted edits_5-6"}},
 		"the newest, which was here": {func(n *watchedNode) { n.remove(7, 9); n.tick(1); n.put(7, 9) }, three, []string{"adopted edits_7-9"}},
@@ -281,7 +282,7 @@ func TestAdoptedFileIsDurable(t *testing.T) {
 		}
 		if fails == "sync" {
 			n.tick(31)
-			n.wantEvents("waits edits_4-6: it cannot be synced")
+			n.wantEvents("waits edits_4-6: the file cannot be synced")
 			continue
 		}
 		n.wantManifest("[1,3] [4,6] [7,9]")

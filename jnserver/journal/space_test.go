@@ -69,7 +69,7 @@ func TestFullDisk(t *testing.T) {
 		big.Records = make([]byte, 1<<20)
 		err := j.Write(w.Info(), big)
 		wantError(t, err, javaerr.IOException, short.Error())
-		wantSpace(t, j, "the disk is full: journal was refused: ", "edits_inprogress_0000000000000000004: "+short.Error(),
+		wantSpace(t, j, "the disk is full: the journal call was refused: ", "edits_inprogress_0000000000000000004: "+short.Error(),
 			"free up space on the file system of "+path.Dir(journalRoot))
 		if s := j.Snapshot(); s.Highest != 10 || len(s.Bad) > 0 || s.Space.Free.FreeBytes != 0 {
 			t.Errorf("%+v", s)
@@ -78,7 +78,7 @@ func TestFullDisk(t *testing.T) {
 			t.Errorf("the segment ends at %d, %v", scan.End, err)
 		}
 		wantError(t, j.Write(w.Info(), writes(4, 11, 11)), javaerr.JournalOutOfSync, "Can't write, no segment open")
-		wantSpace(t, j, "journal was refused: ", short.Error()) // the first reason stays
+		wantSpace(t, j, "the journal call was refused: ", short.Error()) // the first reason stays
 
 		mem.SetSpace(1<<30, 100, short)
 		must(t, j.Heartbeat(w.Info()))
@@ -140,7 +140,7 @@ func TestReserveFails(t *testing.T) {
 	}), noFetch)
 	env.Reserve = reserve.DefaultSize
 	j, w := written(t, env)
-	wantSpace(t, j, "no space is kept for a full disk: ", "gojn.reserve", errDisk.Error())
+	wantSpace(t, j, "no space is kept in reserve for a full disk: ", "gojn.reserve", errDisk.Error())
 	broken = false
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 	must(t, j.StartLogSegment(w.Info(), 9, layout))

@@ -120,7 +120,7 @@ func (r *Reader) skipDamage(tail Scan, next int64, err error) error {
 	if r.disk.hasBadPage(tail.EndOffset, cmp.Or(next, math.MaxInt64)) {
 		tail.Tail = TailDamaged
 		tail.BadOffset = tail.EndOffset
-		tail.Reason = "the disk cannot read this place"
+		tail.Reason = "this part of the file cannot be read from the disk"
 	}
 	if !r.ended {
 		r.scan = Scan{LayoutVersion: tail.LayoutVersion, EndOffset: next}

@@ -103,7 +103,7 @@ func (j *Journal) ensureLoaded() error {
 		return nil
 	}
 	if j.dir.State() != storage.Normal {
-		j.abortSegment("its directory is not formatted or cannot be read")
+		j.abortSegment("the journal directory is not formatted or cannot be read")
 		return nil
 	}
 	return j.reload()

@@ -98,7 +98,7 @@ func TestUnreadableDirectoryAbortsOpenSegment(t *testing.T) {
 	aborted := coretest.RecordEvents[journal.SegmentAborted](&env.Events)
 	j, w := written(t, env)
 	wantCause(t, j.DoPreUpgrade(), syscall.EIO)
-	wantEvents(t, aborted, journal.SegmentAborted{First: 4, Last: 8, Reason: "its directory is not formatted or cannot be read"})
+	wantEvents(t, aborted, journal.SegmentAborted{First: 4, Last: 8, Reason: "the journal directory is not formatted or cannot be read"})
 	wantError(t, j.Heartbeat(w.Info()), javaerr.JournalNotFormatted, fmt.Sprintf("not formatted ; journal id: ns1 (%v)", j.Snapshot().Problem))
 	_, err := j.OpenSegment(1, true)
 	wantError(t, err, javaerr.IOException, "Invalid directory or I/O error")
@@ -126,7 +126,7 @@ func TestRefusedCallsLeaveTheWriterAlone(t *testing.T) {
 	want("format", j.Format(formatRequest()), javaerr.InconsistentFSState, "not empty")
 	want("format", j.Format(journal.FormatRequest{BlockPoolID: "BP-1", Force: new(true)}), javaerr.IllegalState, ";bpid=BP-1")
 	want("format", j.FormatLikePeer(storage.StorageInfo{}), javaerr.IllegalState, "not initialized")
-	want("format", j.FormatLikePeer(fixtureInfo), javaerr.IllegalState, "is formatted")
+	want("format", j.FormatLikePeer(fixtureInfo), javaerr.IllegalState, "is already formatted")
 	must(t, wantValue(describe(j), before, nil))
 	must(t, j.Write(w.Info(), writes(4, 9, 9)))
 }

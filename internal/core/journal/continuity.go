@@ -170,7 +170,7 @@ func (j *Journal) AllowGap(first storage.TxID) error {
 			return err
 		}
 		if first <= j.fence.committedTxID() || len(overwritten(j.dir.Segments(), first, true)) > 0 {
-			return refuse(javaerr.IllegalArgument, "A segment at txid %d would leave no gap, but overwrite committed edits", first)
+			return refuse(javaerr.IllegalArgument, "A segment at txid %d would overwrite committed edits instead of leaving a gap", first)
 		}
 		j.gapAllowed = first
 		return nil

@@ -11,7 +11,7 @@ import (
 // a rolling upgrade (Java Journal.discardSegments). It carries no epoch: the caller has stopped all writers.
 func (j *Journal) DiscardSegments(start storage.TxID) error {
 	return j.withLock(opDiscard, rewritesAny, func() error {
-		if err := j.abandonUpgrade("segments from txid " + start.String() + " on are discarded"); err != nil {
+		if err := j.abandonUpgrade("a NameNode is discarding the segments from txid " + start.String()); err != nil {
 			return err
 		}
 		j.edits.Clear() // transactions will be written again
@@ -20,7 +20,7 @@ func (j *Journal) DiscardSegments(start storage.TxID) error {
 			j.emit(SegmentSetAside{Name: name, Suffix: storage.SuffixTrash})
 		}
 		if j.open != nil && slices.Contains(aside, storage.InProgressName(j.open.first)) {
-			j.abortSegment("segments from txid " + start.String() + " on are discarded")
+			j.abortSegment("a NameNode is discarding the segments from txid " + start.String())
 		}
 		j.forgetRemoved(func(first storage.TxID, _ written) bool { return first >= start })
 		j.writtenAgainFrom(start)

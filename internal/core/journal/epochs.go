@@ -174,7 +174,7 @@ func (j *Journal) begin(r RequestInfo) error {
 // raisePromise makes a new promised epoch durable, and only then sets it in memory and resets the IPC serial number.
 func (j *Journal) raisePromise(e storage.Epoch, client string) error {
 	old := j.fence.promised
-	if err := j.abandonUpgrade("epoch " + strconv.FormatInt(int64(e), 10) + " is promised"); err != nil {
+	if err := j.abandonUpgrade("a NameNode is taking over with epoch " + strconv.FormatInt(int64(e), 10)); err != nil {
 		return err
 	}
 	if err := j.dir.SetPromisedEpoch(e); err != nil {
@@ -206,7 +206,7 @@ func (j *Journal) NewEpoch(info storage.StorageInfo, epoch storage.Epoch, client
 			return err
 		}
 		j.electedCTime = info.CTime
-		j.abortSegment(fmt.Sprintf("epoch %d was promised", epoch))
+		j.abortSegment(fmt.Sprintf("a NameNode is taking over with epoch %d", epoch))
 		lastSegment, _, ok, err = j.lastSegment()
 		if ok || err != nil {
 			return err

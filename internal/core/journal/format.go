@@ -67,9 +67,9 @@ func (j *Journal) FormatLikePeer(info storage.StorageInfo) error {
 			return javaerr.New(javaerr.IllegalState, "a peer's namespace is not initialized: %s", info)
 		}
 		if j.dir.State() == storage.Normal {
-			return javaerr.New(javaerr.IllegalState, "%s is formatted", j.dir.Root())
+			return javaerr.New(javaerr.IllegalState, "%s is already formatted", j.dir.Root())
 		}
-		return j.replacing("format after a peer", func() error { return j.dir.FormatLikePeer(info) })
+		return j.replacing("format with another node's storage info", func() error { return j.dir.FormatLikePeer(info) })
 	})
 }
 

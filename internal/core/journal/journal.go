@@ -134,7 +134,7 @@ func (j *Journal) Close() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.closed.Store(true)
-	j.abortSegment("the node stops")
+	j.abortSegment("the node is stopping")
 	j.edits.Clear()
 	if s := *j.Snapshot(); s.outdated != nil {
 		j.show(&s) // wakes the calls that wait for a rewrite
@@ -145,7 +145,7 @@ func (j *Journal) Close() error {
 // reload drops the in-memory state and loads it from the directory, as a restart would. It runs in Open, after a format or a rollback, and
 // after the directory was reopened.
 func (j *Journal) reload() error {
-	j.abortSegment("its directory is read again")
+	j.abortSegment("the journal directory is being reloaded")
 	j.edits.Clear()
 	j.fence = fence{serial: -1}
 	j.lastOpened = storage.InvalidTxID

@@ -22,8 +22,8 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		if first < 0 {
 			return refuse(javaerr.IllegalArgument, "Bad txid %d to start a log segment at", first)
 		}
-		j.abortSegment("the NameNode starts segment " + first.String())
-		if err := j.abandonUpgrade("the NameNode starts segment " + first.String()); err != nil {
+		j.abortSegment("the NameNode is starting segment " + first.String())
+		if err := j.abandonUpgrade("the NameNode is starting segment " + first.String()); err != nil {
 			return err
 		}
 		if err := j.checkStart(first); err != nil {
@@ -167,7 +167,7 @@ func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) er
 			}
 			return j.dir.DeletePaxos(first)
 		}
-		if err := j.abandonUpgrade("the NameNode finalizes segment " + first.String()); err != nil {
+		if err := j.abandonUpgrade("the NameNode is finalizing segment " + first.String()); err != nil {
 			return err
 		}
 		if !closed {

@@ -239,12 +239,12 @@ func TestCallsThatAbortOpenSegment(t *testing.T) {
 	var j *journal.Journal
 	var w *writer
 	for reason, call := range map[string]func() error{
-		"the NameNode starts segment 9": func() error { return j.StartLogSegment(w.Info(), 9, layout) },
-		"recovery of segment 1":         func() error { return prepareError(j, w, 1) },
-		"recovery of segment 4":         func() error { return accept(t, j, w, 4, 8) },
-		"format":                        func() error { return j.Format(journal.FormatRequest{Info: fixtureInfo, Force: new(true)}) },
-		"upgrade":                       func() error { return j.DoPreUpgrade() },
-		"the node stops":                func() error { return j.Close() },
+		"the NameNode is starting segment 9": func() error { return j.StartLogSegment(w.Info(), 9, layout) },
+		"recovery of segment 1":              func() error { return prepareError(j, w, 1) },
+		"recovery of segment 4":              func() error { return accept(t, j, w, 4, 8) },
+		"format":                             func() error { return j.Format(journal.FormatRequest{Info: fixtureInfo, Force: new(true)}) },
+		"upgrade":                            func() error { return j.DoPreUpgrade() },
+		"the node is stopping":               func() error { return j.Close() },
 	} {
 		env := newEnv(vfs.NewMem(), noFetch)
 		aborted := coretest.RecordEvents[journal.SegmentAborted](&env.Events)

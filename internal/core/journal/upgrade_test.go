@@ -170,12 +170,12 @@ func TestWriterAbandonsAnUpgrade(t *testing.T) {
 	var j *journal.Journal
 	var w *writer
 	for reason, call := range map[string]func() error{
-		"epoch 2 is promised":                   func() error { return j.Heartbeat(journal.RequestInfo{Epoch: 2}) },
-		"the NameNode starts segment 9":         func() error { return j.StartLogSegment(w.Info(), 9, layout) },
-		"the NameNode finalizes segment 4":      func() error { return j.FinalizeLogSegment(w.Info(), 4, 8) },
-		"recovery of segment 1":                 func() error { return prepareError(j, w, 1) },
-		"recovery of segment 4":                 func() error { return accept(t, j, w, 4, 8) },
-		"segments from txid 4 on are discarded": func() error { return j.DiscardSegments(4) },
+		"a NameNode is taking over with epoch 2":            func() error { return j.Heartbeat(journal.RequestInfo{Epoch: 2}) },
+		"the NameNode is starting segment 9":                func() error { return j.StartLogSegment(w.Info(), 9, layout) },
+		"the NameNode is finalizing segment 4":              func() error { return j.FinalizeLogSegment(w.Info(), 4, 8) },
+		"recovery of segment 1":                             func() error { return prepareError(j, w, 1) },
+		"recovery of segment 4":                             func() error { return accept(t, j, w, 4, 8) },
+		"a NameNode is discarding the segments from txid 4": func() error { return j.DiscardSegments(4) },
 	} {
 		env := newEnv(vfs.NewMem(), noFetch)
 		abandoned := coretest.RecordEvents[journal.UpgradeAbandoned](&env.Events)

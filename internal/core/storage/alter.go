@@ -64,7 +64,7 @@ func (report alterer) alter(why Reason, s step) (err error) {
 	what := "removed"
 	switch {
 	case s.file != nil:
-		what, err = fmt.Sprintf("cut to %d bytes", s.size), s.file.Truncate(s.size)
+		what, err = fmt.Sprintf("truncated to %d bytes", s.size), s.file.Truncate(s.size)
 	case s.to != "":
 		what, err = "renamed to "+s.to, s.fs.Rename(s.path, s.to)
 	case s.tree:

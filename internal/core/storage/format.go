@@ -99,7 +99,7 @@ func (d *Dir) format(f formatting, hasCurrent bool) error {
 	}
 	why := OnCall("format")
 	if !f.mayVote {
-		why = OnProof("it is empty, and the journal is formatted like that of another node")
+		why = OnProof("the journal is empty and is being formatted with another node's storage info")
 	}
 	if err := d.removeInRoot(why, FormattedTmpName); err != nil {
 		return err

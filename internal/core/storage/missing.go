@@ -80,13 +80,13 @@ func (d *Dir) CheckNewest(w *SegmentWriter) (Segment, error) {
 	}
 	there, err := d.fs.Stat(d.SegmentPath(s.Name))
 	if errors.Is(err, fs.ErrNotExist) {
-		return s, errors.New("its file was removed from the disk")
+		return s, errors.New("the segment file was removed from the disk")
 	}
 	if err != nil || w == nil {
 		return s, err
 	}
 	if mine, err := w.file.Stat(); err == nil && !d.fs.SameFile(mine, there) {
-		return s, errors.New("its file was replaced by another one while it is written")
+		return s, errors.New("the segment file was replaced while the node was writing to it")
 	}
 	return s, w.checkSize()
 }

@@ -150,7 +150,7 @@ func (d *Dir) CompleteAccept(r PaxosRecord) (renamed bool, err error) {
 		return false, err
 	}
 	if finalizedAt(d.Segments(), r.Start) {
-		if err := d.alter(OnProof("the segment was finalized since"), removing(d.fs, tmp)); err != nil {
+		if err := d.alter(OnProof("the download is obsolete because the segment has been finalized"), removing(d.fs, tmp)); err != nil {
 			return false, err
 		}
 		return false, d.DeletePaxos(r.Start)

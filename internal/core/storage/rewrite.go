@@ -125,7 +125,7 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 		return r.found.Scan, nil
 	}
 	if r.target != nil {
-		why := OnProof("it is a durable copy of that file, byte by byte").AsRoutine()
+		why := OnProof("the file is an identical, synced copy of the segment that it replaces").AsRoutine()
 		rename := func() error {
 			if d.rewriting != r { // d.change calls settle first, which may have rewritten another segment
 				return ErrRewriteStopped

@@ -167,9 +167,9 @@ func (d *Dir) Finalize(s Segment, last TxID) error {
 // older file with the new name is replaced (EditLogFile.renameSelf).
 func (d *Dir) SetAside(s Segment, suffix string) error {
 	if suffix == SuffixEmpty { // no sync: if a power cut undoes the rename, the empty segment is set aside again
-		return d.setAside(OnProof("it has no transaction"), s, suffix, d.changeSynced)
+		return d.setAside(OnProof("the segment contains no transactions"), s, suffix, d.changeSynced)
 	}
-	return d.setAside(Reason{text: "the caller of SetAside has ordered it"}, s, suffix, d.change)
+	return d.setAside(Reason{text: "the caller of SetAside requested it"}, s, suffix, d.change)
 }
 
 func (d *Dir) setAside(why Reason, s Segment, suffix string, change func(do func() error, update func([]Segment) []Segment) error) error {
@@ -196,7 +196,7 @@ func (d *Dir) cutPadding(s Segment, scan editlog.Scan) {
 		return
 	}
 	if end := roundUp(scan.EndOffset, diskBlock); end < size {
-		_ = d.alter(OnProof("the disk is nearly full, and only padding follows"), cutting(f, end))
+		_ = d.alter(OnProof("the disk is nearly full, so the preallocated padding was removed"), cutting(f, end))
 	}
 	_ = f.Close()
 }

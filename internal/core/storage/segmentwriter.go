@@ -194,7 +194,7 @@ func (w *SegmentWriter) pad(size int64) error {
 		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
 			if vfs.NoSpace(err) {
 				// Remove the padding that did fit, or it would occupy the disk's last blocks, which the next NameNode needs.
-				_ = w.alterer.alter(OnProof("the disk is full, and only padding follows").AsRoutine(), cutting(w.file, w.size))
+				_ = w.alterer.alter(OnProof("the disk is full, so partly written padding was removed").AsRoutine(), cutting(w.file, w.size))
 			}
 			return err
 		}

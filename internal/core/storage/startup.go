@@ -288,7 +288,7 @@ func (d *Dir) recover(disk diskState) error {
 
 // undoPreUpgrade brings back the state before PreUpgrade, except that a higher promise made since is kept.
 func (d *Dir) undoPreUpgrade() error {
-	why := OnCall("doPreUpgrade, and not doUpgrade")
+	why := OnCall("doPreUpgrade but has not completed the upgrade")
 	there, err := Exists(d.fs, d.CurrentDir())
 	if err != nil {
 		return err

@@ -100,9 +100,9 @@ type disputeError struct {
 
 func (e *disputeError) Error() string {
 	if errors.Is(e.cause, editlog.ErrUnclear) {
-		return fmt.Sprintf("%s here and %s cannot be compared (%v)", e.own.Name, e.other.Name, e.cause)
+		return fmt.Sprintf("the local file %s cannot be compared with %s (%v)", e.own.Name, e.other.Name, e.cause)
 	}
-	return fmt.Sprintf("%s here and %s have other edits at the same txids (%v)", e.own.Name, e.other.Name, e.cause)
+	return fmt.Sprintf("the local file %s and %s contain different edits for the same txids (%v)", e.own.Name, e.other.Name, e.cause)
 }
 
 func (e *disputeError) Unwrap() []error { return []error{ErrDisputed, e.cause} }
@@ -110,8 +110,8 @@ func (e *disputeError) Unwrap() []error { return []error{ErrDisputed, e.cause} }
 // noteDispute records err for Disputes if it is a disputeError. from tells the operator where the contradicting file is.
 func (d *Dir) noteDispute(err error, from string) {
 	if e, ok := errors.AsType[*disputeError](err); ok {
-		reason := fmt.Sprintf("%v. The second is %s, and neither is changed: one of them is of a copy of this cluster, or of a history "+
-			"that a rollback has ended. Check dfs.namenode.shared.edits.dir on this node, and compare the files", e, from)
+		reason := fmt.Sprintf("%v. The second file is %s. Both were left unchanged: one may come from a clone of this cluster, "+
+			"or from before a rollback. Check dfs.namenode.shared.edits.dir on this node, and compare the files", e, from)
 		others := slices.DeleteFunc(d.Disputes(), func(o Damage) bool { return o.Segment == e.own })
 		d.disputes = append(others, Damage{Segment: e.own, Reason: reason})
 	}
@@ -133,7 +133,7 @@ func (d *Dir) supersedeFound(finals []Segment) {
 	for _, final := range finals {
 		c, err := d.Compare(InProgressAt(d.Segments(), final.First), final, d.SegmentPath(final.Name))
 		if errors.Is(err, ErrDisputed) { // either file may be right, so both are listed and lookups fail, as in Java
-			d.noteDispute(err, "beside it")
+			d.noteDispute(err, "in the same directory")
 			d.publish(With(d.Segments(), final))
 			continue
 		}
@@ -199,7 +199,7 @@ func (d *Dir) supersede(finals []Segment) (aside []Segment, err error) {
 			return aside, err
 		}
 		inProgress := func(s Segment) bool { return s.InProgress && s.First == final.First }
-		why := OnProof("the segment is finalized as %s, which does not contradict it", final.Name)
+		why := OnProof("the finalized segment %s supersedes this in-progress segment", final.Name)
 		for _, s := range SegmentsAt(d.Segments(), final.First) {
 			if name := d.SegmentPath(s.Name); inProgress(s) {
 				if err := d.alter(why, renaming(d.fs, name, name+SuffixStale)); err != nil {

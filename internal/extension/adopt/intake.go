@@ -225,7 +225,7 @@ func (in *Intake) Check(files []*Newcomer) (err error) {
 func (in *Intake) verifyFile(f *Newcomer) error {
 	f.verifyErr = nil
 	if !f.info.Mode().IsRegular() { // opening a named pipe would block forever
-		f.verifyErr = errors.New("it is no regular file")
+		f.verifyErr = errors.New("the file is not a regular file")
 		return nil
 	}
 	file, info, err := in.dir.OpenToRead(in.dir.SegmentPath(f.Name))
@@ -234,7 +234,7 @@ func (in *Intake) verifyFile(f *Newcomer) error {
 	}
 	defer func() { _ = file.Close() }()
 	if !f.matches(in.dir.Data().FS(), info) {
-		f.verifyErr = errors.New("it is being written")
+		f.verifyErr = errors.New("the file is still being written")
 		return nil
 	}
 	vfs.DropCache(file) // cached pages could hide damage on the disk
@@ -259,7 +259,7 @@ func (in *Intake) verifyFile(f *Newcomer) error {
 		}
 	}
 	if err := file.Sync(); err != nil {
-		f.verifyErr = fmt.Errorf("it cannot be synced: %w", err)
+		f.verifyErr = fmt.Errorf("the file cannot be synced to disk: %w", err)
 		f.syncFailed = true
 	}
 	return nil

@@ -30,7 +30,7 @@ import (
 
 // errEndUnproven means that a file can be adopted only if it turns out to end with OP_END_LOG_SEGMENT.
 var errEndUnproven = errors.New(
-	"it neither ends with OP_END_LOG_SEGMENT nor where the next segment begins, so other nodes may have more of it")
+	"the file may be incomplete: it does not end with OP_END_LOG_SEGMENT, and no segment with edits directly follows it")
 
 // A conflictError reports that a file conflicts with the node's own segments.
 type conflictError struct{ error }
@@ -49,10 +49,10 @@ type Bounds struct {
 // file's contents. The had argument reports whether s was in the index earlier.
 func checkRange(s storage.Segment, segs []storage.Segment, had bool, b Bounds) error {
 	if s.InProgress {
-		return errors.New("it is not finalized")
+		return errors.New("the file is an in-progress segment")
 	}
 	if other, overlaps := storage.Overlapping(segs, s); overlaps {
-		return conflict("it overlaps %s", other.Name)
+		return conflict("the file overlaps %s", other.Name)
 	}
 	var newest storage.Segment
 	if len(segs) > 0 {
@@ -60,17 +60,17 @@ func checkRange(s storage.Segment, segs []storage.Segment, had bool, b Bounds) e
 	}
 	switch next := storage.NextAfter(segs, s.First); {
 	case b.Writing != storage.InvalidTxID && s.Last >= b.Writing:
-		return conflict("a NameNode is writing %s", storage.InProgressName(b.Writing))
+		return conflict("the file's txids conflict with %s, which a NameNode is writing", storage.InProgressName(b.Writing))
 	case newest.InProgress && newest.First == s.First:
-		return conflict("only a recovery can decide where %s ends", newest.Name)
+		return conflict("%s is still in progress, and only a NameNode's recovery can decide where it ends", newest.Name)
 	case had, next == s.Last+1:
 		return nil
 	case next != storage.InvalidTxID:
 		return errEndUnproven
 	case newest.InProgress:
-		return fmt.Errorf("only a recovery can decide where %s ends", newest.Name)
+		return fmt.Errorf("%s is still in progress, and only a NameNode's recovery can decide where it ends", newest.Name)
 	case s.Last > b.Committed:
-		return fmt.Errorf("no later segment is here, and txid %d is not known to be committed", s.Last)
+		return fmt.Errorf("the file's last txid %d is not known to be committed, and no later segment exists", s.Last)
 	}
 	return errEndUnproven
 }
@@ -135,7 +135,7 @@ func (in *Intake) Decide(files []*Newcomer, b Bounds) (done Decided, err error) 
 			done.Rejected = append(done.Rejected, Rejection{f.Name, why})
 		case same || d.Present(f.Segment) == nil:
 			done.Waiting = append(done.Waiting, f)
-			d.NoteDispute(f.verifyErr, "beside it")
+			d.NoteDispute(f.verifyErr, "in the same directory")
 			why = cmp.Or(f.verifyErr, why)
 			reportable := why != nil && !f.replacesDamaged && !f.reported
 			if reportable && d.Now().Sub(f.since) >= storage.TimeGrain {
@@ -221,7 +221,7 @@ func (g *Guard) reject(name string, why error) error {
 		return err
 	}
 	path := g.dir.SegmentPath(name)
-	return g.dir.Move(storage.OnProof("it must not be used, as %v", why), path, path+storage.SuffixRejected)
+	return g.dir.Move(storage.OnProof("the manually added file was rejected: %v", why), path, path+storage.SuffixRejected)
 }
 
 // reject renames the files in done.Rejected, and drops from that list any file that it could not rename.
@@ -229,7 +229,7 @@ func (in *Intake) reject(done *Decided) (err error) {
 	done.Rejected = slices.DeleteFunc(done.Rejected, func(r Rejection) bool {
 		failed := in.guard.reject(r.Name, r.Reason)
 		if failed != nil && !errors.Is(failed, fs.ErrNotExist) {
-			err = fmt.Errorf("%s must not be used, as %w, and cannot be renamed: %w", r.Name, r.Reason, failed)
+			err = fmt.Errorf("the manually added file %s was rejected (%w), but cannot be renamed: %w", r.Name, r.Reason, failed)
 		}
 		return failed != nil
 	})
@@ -268,7 +268,7 @@ func Check(s storage.Segment, segs []storage.Segment, committed storage.TxID, re
 	}
 	file, scan, err := read()
 	if err != nil {
-		return fmt.Errorf("it cannot be read: %w", err)
+		return fmt.Errorf("the file cannot be read: %w", err)
 	}
 	if storage.EndsSegment(file, scan) {
 		return nil

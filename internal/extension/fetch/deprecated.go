@@ -61,7 +61,7 @@ func ReplaceDamaged(w *Download) error {
 	if w.err == nil && w.replaces == nil {
 		return javaerr.New(javaerr.IllegalState, "The download of %s was not compared with the damaged file", w.Name)
 	}
-	return w.replace(storage.OnProof("it has all that can be read of that file"), "")
+	return w.replace(storage.OnProof("the new file contains every readable transaction of the corrupt file"), "")
 }
 
 // ReplaceDamaged is like the function ReplaceDamaged, but also locks and updates the running journal.

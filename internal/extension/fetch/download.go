@@ -252,7 +252,7 @@ func (m *Downloads) EndSync(w *Download) error {
 	if m.active[w.draft.Path()] == w {
 		delete(m.active, w.draft.Path())
 	}
-	d.NoteDispute(w.err, "another node's")
+	d.NoteDispute(w.err, "on another node")
 	err := w.draft.Close()
 	w.err = fs.ErrClosed
 	if d.CheckLocked() != nil {

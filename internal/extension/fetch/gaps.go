@@ -23,7 +23,7 @@ func NewGaps(j journal.Access, downloads *Downloads, namespaceAmbiguous func(wri
 }
 
 // ErrNotCommitted indicates that a segment was not installed because it is not known to be stored on a quorum.
-var ErrNotCommitted = errors.New("it is not known to be committed")
+var ErrNotCommitted = errors.New("the segment is not known to be committed")
 
 // A SyncBase identifies the state of the journal at the time when other nodes were queried for their segments. A
 // format, upgrade, or rollback invalidates it, because the offered segments may then belong to another namespace or
@@ -159,11 +159,11 @@ func (g *Gaps) PromoteSynced(downloads []*Download, peersCommitted storage.TxID)
 func checkPromotable(s journal.State, w *Download, peersCommitted storage.TxID) error {
 	switch committed := knownCommitted(s, peersCommitted); {
 	case w.Last > committed:
-		return fmt.Errorf("%s: %w: that is known up to txid %s", w.Name, ErrNotCommitted, committed)
+		return fmt.Errorf("%s: %w: the highest known committed txid is %s", w.Name, ErrNotCommitted, committed)
 	case w.Last < s.KeepFrom:
-		return fmt.Errorf("%s: %w: what is below txid %d was purged", w.Name, ErrSyncSkipped, s.KeepFrom)
+		return fmt.Errorf("%s: %w: the edits before txid %d were purged", w.Name, ErrSyncSkipped, s.KeepFrom)
 	case insideInProgress(s, w.First):
-		return fmt.Errorf("%s: %w: segment %d, in progress here, has its first txid", w.Name, ErrSyncSkipped, s.HighestIn)
+		return fmt.Errorf("%s: %w: it starts inside the local in-progress segment %d", w.Name, ErrSyncSkipped, s.HighestIn)
 	case s.IsWriting && w.Last >= s.Writing:
 		return fmt.Errorf("%s: %w: a NameNode has segment %d open", w.Name, ErrSyncSkipped, s.Writing)
 	}
@@ -185,7 +185,7 @@ func (g *Gaps) recordPromoted(downloads []*Download, refused []error, err error)
 		}
 	}
 	if err != nil {
-		err = javaerr.New(javaerr.ClassOf(err), "moving segments of other nodes into %s: %w", g.downloads.dir.CurrentDir(), err)
+		err = javaerr.New(javaerr.ClassOf(err), "moving downloaded segments into %s: %w", g.downloads.dir.CurrentDir(), err)
 	}
 	return err
 }

@@ -71,7 +71,7 @@ func (m *Downloads) BeginPromotion(downloads []*Download) (*Promotion, error) {
 			p.refused[i] = m.setShorterAside(w)
 		}
 	}
-	why := storage.OnProof("another node has finalized it, and nothing here contradicts it").AsRoutine()
+	why := storage.OnProof("another node has finalized the segment, and no local file conflicts with it").AsRoutine()
 	for i, w := range downloads {
 		if p.refused[i] != nil {
 			continue
@@ -105,7 +105,7 @@ func (m *Downloads) setShorterAside(w *Download) error {
 		if s.InProgress || s.Last >= w.Last || w.compared[s] == nil {
 			continue
 		}
-		why := storage.OnProof("%s of another node has all its edits, and more", w.Name)
+		why := storage.OnProof("%s from another node is a longer version of this segment", w.Name)
 		if err := d.SetAsideFor(why, s, storage.SuffixRejected); err != nil {
 			return err
 		}

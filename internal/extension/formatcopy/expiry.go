@@ -35,7 +35,7 @@ type Dropped struct {
 	Name, Reason string
 }
 
-const reasonLowSpace = "its space is needed"
+const reasonLowSpace = "disk space is low"
 
 // Copies manages the backup copies that are made of one journal when it is formatted or a format is undone. It
 // implements storage.Copies. Kept, Free, and Tidy may be called concurrently with any other use of the directory.
@@ -155,10 +155,10 @@ func (k *Copies) Tidy(written bool, shouldContinue func() bool) (dropped []Dropp
 func (k *Copies) nextToDrop(now time.Time, written bool) (_ Record, reason string) {
 	kept := k.Kept()
 	if i := slices.IndexFunc(kept, func(c Record) bool { return now.Sub(c.At) > KeepFor }); i >= 0 {
-		return kept[i], "it is a week old"
+		return kept[i], "the copy is more than a week old"
 	}
 	if len(kept) > maxCopies {
-		return leastValuable(kept[:len(kept)-1]), "there are too many"
+		return leastValuable(kept[:len(kept)-1]), "the journal has too many saved copies"
 	}
 	if len(kept) > 0 && written {
 		info, err := k.dir.Data().FS().Statfs(k.dir.Root())
@@ -196,7 +196,7 @@ func (k *Copies) drop(c Record, reason string) error {
 // removeOne deletes one queued file or empty directory and returns its size. It does not descend into symbolic links.
 // The caller must hold mu.
 func (k *Copies) removeOne() (size int64, err error) {
-	why := storage.OnCall("format, and the copy is given up").AsRoutine()
+	why := storage.OnCall("format, and the saved copy of the old journal is no longer retained").AsRoutine()
 	for {
 		name := k.toDelete[len(k.toDelete)-1]
 		info, statErr := k.dir.Data().FS().Stat(name)

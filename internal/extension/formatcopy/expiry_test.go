@@ -88,19 +88,19 @@ func TestTidyKept(t *testing.T) {
 	now = now.Add(7 * 24 * time.Hour)
 	want(true, "[]")
 	now = now.Add(time.Second)
-	want(false, "[{gojn.replaced.1 it is a week old}]")
+	want(false, "[{gojn.replaced.1 the copy is more than a week old}]")
 
 	begin()
 	for range 8 {
 		st.Must(t, d.SetPromisedEpoch(1))
 		st.Must(t, d.Format(mistaken, true))
 	}
-	want(true, "[{gojn.replaced.2 there are too many}]")
+	want(true, "[{gojn.replaced.2 the journal has too many saved copies}]")
 
 	begin()
 	st.LimitFreeSpace(mem, 100<<10, 1<<20)
 	want(false, "[]")
-	want(true, "[{gojn.replaced.1 its space is needed}]")
+	want(true, "[{gojn.replaced.1 disk space is low}]")
 
 	begin()
 	st.Must(t, d.Close())
@@ -131,7 +131,8 @@ func TestNewestCopyStays(t *testing.T) {
 	for i := range storage.TxID(9) {
 		st.Must(t, errors.Join(d.FormatBy(mistaken, true, somebody, 20-i), d.SetPromisedEpoch(1)))
 	}
-	if dropped, err := d.Copies.Tidy(false, alwaysContinue); err != nil || fmt.Sprint(dropped) != "[{gojn.replaced.8 there are too many}]" {
+	const wantDropped = "[{gojn.replaced.8 the journal has too many saved copies}]"
+	if dropped, err := d.Copies.Tidy(false, alwaysContinue); err != nil || fmt.Sprint(dropped) != wantDropped {
 		t.Errorf("dropped %v, %v", dropped, err)
 	}
 }

@@ -115,7 +115,7 @@ func (r *Room) CheckRoom(info vfs.FSInfo) error {
 	case info.TotalInodes > 0 && info.FreeInodes == 0:
 		return errors.New("no inode is free for the next segment")
 	case info.TotalBytes > 0 && info.FreeBytes < reserveDeficit+firstBlock:
-		return errors.New("too little is free for the next segment")
+		return errors.New("not enough free space for the next segment")
 	}
 	return nil
 }

@@ -104,11 +104,11 @@ func (w *Watch) UpdateProblem() {
 func spaceProblem(root string, failed failedCall, r storage.ReserveState, free vfs.FSInfo) error {
 	var details []string
 	if failed.err != nil {
-		details = append(details, fmt.Sprintf("%s was refused: %v", failed.op, failed.err))
+		details = append(details, fmt.Sprintf("the %s call was refused: %v", failed.op, failed.err))
 	}
 	cannotRefill := r.Short() && free.FreeBytes < uint64(r.Want-r.Left)
 	if r.Err != nil || cannotRefill {
-		text := fmt.Sprintf("%s has %d of %d bytes", r.Path, r.Left, r.Want)
+		text := fmt.Sprintf("the reserve file %s has %d of %d bytes", r.Path, r.Left, r.Want)
 		if r.Err != nil && (failed.err == nil || !vfs.NoSpace(r.Err)) {
 			text += ": " + r.Err.Error()
 		}
@@ -118,7 +118,7 @@ func spaceProblem(root string, failed failedCall, r storage.ReserveState, free v
 	case len(details) == 0:
 		return nil
 	case failed.err == nil && r.Err != nil && !vfs.NoSpace(r.Err):
-		return fault.NoReserve.Errorf("no space is kept for a full disk: %s. It is tried again with each segment",
+		return fault.NoReserve.Errorf("no space is kept in reserve for a full disk: %s. The node tries again at each roll",
 			strings.Join(details, "; "))
 	}
 	return diskFullError(root, strings.Join(details, "; "))

@@ -130,11 +130,12 @@ func (d *Disk) compareSmallFiles() error {
 	info, err := d.ReadVersion()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s is gone", d.SegmentPath(storage.VersionName))
+		return fmt.Errorf("%s is missing", d.SegmentPath(storage.VersionName))
 	case err != nil:
 		return err
 	case info != d.Info():
-		return fmt.Errorf("%s says %v, and the node has read %v", d.SegmentPath(storage.VersionName), info, d.Info())
+		return fmt.Errorf("%s has changed on disk: it contains %v, but the node is using %v",
+			d.SegmentPath(storage.VersionName), info, d.Info())
 	}
 	for _, name := range []string{storage.PromisedName, storage.WriterName} {
 		known, ok := d.Remembered(name)
@@ -147,9 +148,9 @@ func (d *Disk) compareSmallFiles() error {
 		case err != nil:
 			return err
 		case storage.Epoch(onDisk) != known && !found:
-			return fmt.Errorf("%s is gone", path)
+			return fmt.Errorf("%s is missing", path)
 		case storage.Epoch(onDisk) != known:
-			return fmt.Errorf("%s has %d, and the node has read or written %d", path, onDisk, known)
+			return fmt.Errorf("%s has changed on disk: it contains epoch %d, but the node is using %d", path, onDisk, known)
 		}
 	}
 	return nil

@@ -51,8 +51,8 @@ func TestCheckSmallFiles_ReadsOnlyAfterAChange(t *testing.T) {
 	st.Must(t, err)
 	st.Must(t, os.WriteFile(name, []byte("4\n"), 0o600))
 	st.Must(t, os.Chtimes(name, before.ModTime(), before.ModTime()))
-	check(true, "has 4")
-	check(true, "has 4")
+	check(true, "contains epoch 4")
+	check(true, "contains epoch 4")
 }
 
 // TestDamagedRecordIsFound: CheckSmallFiles detects a corrupt recovery record of the newest segment before a recovery

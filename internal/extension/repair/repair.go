@@ -209,7 +209,7 @@ func (r *attempt) findReplacement(ctx context.Context, info storage.StorageInfo)
 	for _, i := range r.ReplacementCandidates(r.epoch != 0) {
 		merge, merged, err := r.Merge(i, r.All[i].End())
 		if merged.Complete || err != nil {
-			decided := quorum.Cut{Verdict: quorum.Yes, Reason: r.All[i].Node + " has the copy that a NameNode has decided on"}
+			decided := quorum.Cut{Verdict: quorum.Yes, Reason: r.All[i].Node + " has the copy that a NameNode finalized or recovered"}
 			return replacement{merge: merge, Merged: merged, finalize: r.All[i].Finalized, cut: decided}, err
 		}
 	}
@@ -255,7 +255,7 @@ func (p *Repairer) install(r *attempt, repl replacement) error {
 	} else {
 		r.files.Proof = repl.cut.Reason
 		if !truncates {
-			r.files.Proof = "it has all that can be read of that file, and copies of the same history fill the holes"
+			r.files.Proof = "the new file contains every readable transaction of the corrupt file, and the rest from matching copies"
 			backupSuffix = ""
 		} else if repl.cut.Torn {
 			backupSuffix = storage.SuffixTorn
@@ -314,7 +314,7 @@ func (p *Repairer) Refill(ctx context.Context, d *storage.Download, accept journ
 	if !filled {
 		return g.withProblems(cmp.Or(err, missingTxError(merged.Last+1)))
 	}
-	damage := fmt.Errorf("it is damaged: %d transactions come from other copies", merged.Filled)
+	damage := fmt.Errorf("the downloaded segment is corrupt: %d transactions were taken from other copies", merged.Filled)
 	p.journal.Emit(journal.SourceFailed{State: accept, From: url, Err: damage})
 	_, err = merge.To(d)
 	return err
