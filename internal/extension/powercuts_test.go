@@ -62,12 +62,12 @@ var fullDisks = []struct {
 	space func(*vfs.Mem)
 	fails []string
 }{
-	{"no blocks", func(m *vfs.Mem) { st.LimitFreeSpace(m, 0, 1000) }, []string{"StartSegment", "a whole accept", "PromoteSynced",
+	{"no blocks", func(m *vfs.Mem) { st.LimitFreeSpace(m, 0, 1000) }, []string{"StartSegment", "complete acceptRecovery", "PromoteSynced",
 		"PromoteSynced over one in progress", "ReplaceDamaged", "ReplaceDamaged beside previous"}},
 	// One inode is all that the reserve has to give.
-	{"no inodes", func(m *vfs.Mem) { st.LimitFreeSpace(m, st.AmpleSpace, 0) }, []string{"StartSegment", "a whole accept", "Format",
-		"Format beside previous", "Format beside previous.tmp", "Upgrade", "a promise of the wiped", "GrantVote by hand",
-		"Format of the wiped", "Upgrade of the wiped", "PromoteSynced", "PromoteSynced over one in progress",
+	{"no inodes", func(m *vfs.Mem) { st.LimitFreeSpace(m, st.AmpleSpace, 0) }, []string{"StartSegment", "complete acceptRecovery", "Format",
+		"Format with previous", "Format with previous.tmp", "Upgrade", "promise on a wiped node", "GrantVote by hand",
+		"Format of a wiped node", "Upgrade of a wiped node", "PromoteSynced", "PromoteSynced over one in progress",
 		"ReplaceDamaged", "ReplaceDamaged beside previous", "UndoFormat", "UndoFormat without a copy"}},
 }
 

@@ -22,7 +22,7 @@ func TestRefreshSeesARepairedFile(t *testing.T) {
 		j := journal.AccessOf(openJournal(t, newEnv(mem, noFetch)))
 		fault := func() error { return cmp.Or(j.Published().EpochErr, j.Published().CommittedErr) }
 		if fault() == nil || j.Change(j.CheckUsable) == nil {
-			t.Fatalf("%s: the damage is not found", name)
+			t.Fatalf("%s: the corruption was not detected", name)
 		}
 		writeTo(t, mem, file, good)
 		j.Hold(j.Refresh)

@@ -59,7 +59,7 @@ func checkFailedDeviceWrites(t *testing.T, d *vfstest.Disk, kind vfstest.FileSys
 		d.Refuse(d.DataBlocks(0))
 	}
 	if err := j.Write(w.Info(), writes(1, 5, last)); err == nil {
-		t.Fatal("a batch was acknowledged that the device refused")
+		t.Fatal("a batch was acknowledged although the device refused the write")
 	}
 	wantCacheHidesFailedWrite(t, file, last)
 	d.Mend()
@@ -74,11 +74,11 @@ func checkFailedDeviceWrites(t *testing.T, d *vfstest.Disk, kind vfstest.FileSys
 	must(t, err)
 	there := d.Image()
 	if answer.Segment == nil || answer.Segment.End < acked {
-		t.Fatalf("prepareRecovery answers %v, acknowledged was txid %d", answer.Segment, acked)
+		t.Fatalf("prepareRecovery returned %v, but txid %d was acknowledged", answer.Segment, acked)
 	}
 	end := answer.Segment.End
 	if shown, err := readSegment(t, j, 1); err != nil || shown.End != end {
-		t.Errorf("readers get up to %d, %v", shown.End, err)
+		t.Errorf("readers see txids up to %d (error %v), want the recovered end", shown.End, err)
 	}
 	must(t, j.FinalizeLogSegment(w.Info(), 1, end))
 	must(t, j.StartLogSegment(w.Info(), end+1, layout))

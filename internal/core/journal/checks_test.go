@@ -69,25 +69,29 @@ func TestCheckAccept(t *testing.T) {
 		text    string
 	}{
 		{"same end: no download, fromURL is never contacted", committed(5), SegmentState{4, 8, true}, inProgress, false, 8, acceptPlan{false, false, 8}, "", ""},
-		{"same end but bad: download", committed(3), SegmentState{4, 8, true}, inProgress, true, 8, acceptPlan{true, false, 8}, "", ""},
+		{"same end, corrupt: download", committed(3), SegmentState{4, 8, true}, inProgress, true, 8, acceptPlan{true, false, 8}, "", ""},
 		{"absent: download", committed(5), SegmentState{4, 8, true}, nil, false, 3, acceptPlan{true, false, 8}, "", ""},
-		{"absent, later ones here", committed(5), SegmentState{4, 8, true}, nil, false, 20, acceptPlan{true, false, 20}, "", ""},
+		{"absent, later segments exist", committed(5), SegmentState{4, 8, true}, nil, false, 20, acceptPlan{true, false, 20}, "", ""},
 		{"longer: download", committed(5), SegmentState{4, 9, true}, inProgress, false, 8, acceptPlan{true, false, 9}, "", ""},
 		{"shorter: download too", committed(5), SegmentState{4, 6, true}, inProgress, false, 8, acceptPlan{true, false, 6}, "", ""},
-		{"highest elsewhere stays", committed(5), SegmentState{4, 6, true}, inProgress, false, 30, acceptPlan{true, false, 30}, "", ""},
+		{"highest txid is in a later segment", committed(5), SegmentState{4, 6, true}, inProgress, false, 30,
+			acceptPlan{true, false, 30}, "", ""},
 		{"would discard committed", committed(7), SegmentState{4, 6, true}, inProgress, false, 8, acceptPlan{}, assertE,
 			"Cannot replace segment startTxId: 4 endTxId: 8 isInProgress: true with new segment startTxId: 4 endTxId: 6 isInProgress: true: " +
 				"would discard already-committed txn 7"},
-		{"damaged: what is committed after the readable part counts", committed(7), SegmentState{4, 6, true}, &SegmentState{4, 5, true}, true, 8, acceptPlan{}, assertE,
+		{"corrupt: committed txids beyond the readable part are protected",
+			committed(7), SegmentState{4, 6, true}, &SegmentState{4, 5, true}, true, 8,
+			acceptPlan{}, assertE,
 			"would discard already-committed txn 7"},
 		{"finalized, other end", committed(5), SegmentState{4, 9, true}, finalized, false, 8, acceptPlan{}, assertE,
 			"Should never be asked to synchronize a different log on top of an already-finalized segment"},
 		{"finalized, same end", committed(5), SegmentState{4, 8, true}, finalized, false, 8, acceptPlan{false, true, 8}, "", ""},
-		{"finalized, same end, bad", committed(5), SegmentState{4, 8, true}, finalized, true, 8, acceptPlan{false, false, 8}, "", ""},
+		{"finalized, same end, corrupt", committed(5), SegmentState{4, 8, true}, finalized, true, 8, acceptPlan{false, false, 8}, "", ""},
 		{"only the first txid is committed", committed(4), SegmentState{4, 4, true}, inProgress, false, 8, acceptPlan{true, false, 4}, "", ""},
 		{"only the first txid is here", committed(3), SegmentState{4, 9, true}, &SegmentState{4, 4, true}, false, 4, acceptPlan{true, false, 9}, "", ""},
 		{"a later segment is committed", committed(20), SegmentState{4, 9, true}, inProgress, false, 8, acceptPlan{true, false, 9}, "", ""},
-		{"unreadable, and had the highest", committed(3), SegmentState{4, 9, true}, &SegmentState{4, 3, true}, true, 4, acceptPlan{true, false, 9}, "", ""},
+		{"unreadable segment held the highest txid", committed(3), SegmentState{4, 9, true}, &SegmentState{4, 3, true}, true, 4,
+			acceptPlan{true, false, 9}, "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			plan, err := acceptRules(c.f, c.accept, c.current, c.bad, c.highest)

@@ -105,6 +105,7 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 	const final, skips, discarded = "is finalized", "its recovery has not found", "a rollback has discarded"
 	const replaced, upgraded = "a format has replaced", "a later cTime"
 	type steps = []string
+	type starts = map[storage.TxID]string
 	then := func(before steps, more ...string) steps { return slices.Concat(before, more) }
 	open := steps{"elect", "write 3 8"}
 	recovered := then(open, "elect", "prepare 3", "accept-finalized 3 8", "finalize 3 8")
@@ -120,73 +121,76 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 	afterRollback := then(rolledBack, "elect", "write 9 10", "elect", "finalize 9 10")
 	for name, c := range map[string]struct {
 		history steps
-		starts  map[storage.TxID]string // for each first txid, a substring of the expected error, or "" for success
+		starts  starts // for each first txid, a substring of the expected error, or "" for success
 	}{
-		"after a recovery":         {recovered, map[storage.TxID]string{1: final, 4: final, 8: final, 9: "", 10: skips, 11: "", 100: ""}},
-		"and a restart":            {then(recovered, "restart"), map[storage.TxID]string{8: final, 9: "", 10: skips, 11: ""}},
-		"a writer that is not new": {then(recovered, "committed 1"), map[storage.TxID]string{2: "", 4: final, 8: final, 9: "", 10: ""}},
-		"the recovery is missed":   {then(open, "elect"), map[storage.TxID]string{8: "", 9: "", 10: ""}},
-		"its end is missed":        {then(open, "elect", "prepare 3"), map[storage.TxID]string{4: "", 8: "", 10: ""}},
-		"and the node restarted":   {then(open, "elect", "restart"), map[storage.TxID]string{4: "", 8: "", 10: ""}},
-		"the copy has failed":      {then(open, "elect", "accept 3 12"), map[storage.TxID]string{12: "has ended at txid 12", 13: "", 14: ""}},
-		"a finalized copy has":     {then(open, "elect", "accept-finalized 3 12"), map[storage.TxID]string{14: skips}},
-		"a segment in progress":    {inProgress, map[storage.TxID]string{8: final, 9: "", 10: "", 11: ""}},
-		"and a second recovery":    {then(inProgress, "elect", "finalize 3 8"), map[storage.TxID]string{10: skips}},
-		"an earlier recovery":      {then(recovered, "elect-elsewhere"), map[storage.TxID]string{8: final, 10: ""}},
-		"an election alone":        {then(recovered, "elect"), map[storage.TxID]string{8: final, 10: ""}},
-		"a roll":                   {then(open, "finalize 3 8"), map[storage.TxID]string{10: ""}},
-		"a restart in a roll":      {then(open, "finalize 3 8", "restart"), map[storage.TxID]string{10: ""}},
-		"no copy to recover":       {then(recovered, "elect", "prepare 9"), map[storage.TxID]string{9: "", 10: skips}},
-		"others have that copy":    {then(recovered, "elect", "prepare 9", "finalize 9 9"), map[storage.TxID]string{10: "", 11: skips}},
-		"a new journal":            {steps{"elect"}, map[storage.TxID]string{1: "", 2: "", 50: ""}},
-		"an empty first segment":   {steps{"elect", "start 1", "elect"}, map[storage.TxID]string{1: "", 2: "txid 1, which " + skips, 3: ""}},
-		"that is not verified yet": {steps{"elect", "start 1", "elect-elsewhere", "heartbeat", "slow-restart"}, map[storage.TxID]string{2: skips}},
-		"an empty later segment":   {then(open, "start 12", "elect", "restart"), map[storage.TxID]string{12: "", 13: skips}},
-		"the file is gone":         {then(open, "finalize 3 8", "remove 3 8"), map[storage.TxID]string{5: ""}},
-		"an overlap from Java": {then(open, "finalize 3 8", "file 1 20", "restart", "committed 8"),
-			map[storage.TxID]string{2: final, 8: final, 9: ""}},
-		"only its beginning": {steps{"elect", "write 3 3", "file 1 20", "restart", "committed 2"}, map[storage.TxID]string{3: "another history"}},
-		"and a new writer":   {then(open, "finalize 3 8", "file 1 20", "restart", "elect"), map[storage.TxID]string{9: final}},
-		"a wiped node":       {steps{"wipe", "elect-elsewhere", "finalize 3 8"}, map[storage.TxID]string{9: "", 10: skips, 20: "does not vote"}},
+		"after a recovery":            {recovered, starts{1: final, 4: final, 8: final, 9: "", 10: skips, 11: "", 100: ""}},
+		"recovery, then restart":      {then(recovered, "restart"), starts{8: final, 9: "", 10: skips, 11: ""}},
+		"writer has committed edits":  {then(recovered, "committed 1"), starts{2: "", 4: final, 8: final, 9: "", 10: ""}},
+		"node missed the recovery":    {then(open, "elect"), starts{8: "", 9: "", 10: ""}},
+		"node missed acceptRecovery":  {then(open, "elect", "prepare 3"), starts{4: "", 8: "", 10: ""}},
+		"missed recovery, restart":    {then(open, "elect", "restart"), starts{4: "", 8: "", 10: ""}},
+		"in-progress download failed": {then(open, "elect", "accept 3 12"), starts{12: "has ended at txid 12", 13: "", 14: ""}},
+		"finalized download failed":   {then(open, "elect", "accept-finalized 3 12"), starts{14: skips}},
+		"in-progress copy recovered":  {inProgress, starts{8: final, 9: "", 10: "", 11: ""}},
+		"segment recovered twice":     {then(inProgress, "elect", "finalize 3 8"), starts{10: skips}},
+		"earlier writer's recovery":   {then(recovered, "elect-elsewhere"), starts{8: final, 10: ""}},
+		"new epoch without recovery":  {then(recovered, "elect"), starts{8: final, 10: ""}},
+		"normal roll":                 {then(open, "finalize 3 8"), starts{10: ""}},
+		"restart during a roll":       {then(open, "finalize 3 8", "restart"), starts{10: ""}},
+		"no segment to recover":       {then(recovered, "elect", "prepare 9"), starts{9: "", 10: skips}},
+		"only peers have the segment": {then(recovered, "elect", "prepare 9", "finalize 9 9"), starts{10: "", 11: skips}},
+		"a new journal":               {steps{"elect"}, starts{1: "", 2: "", 50: ""}},
+		"an empty first segment":      {steps{"elect", "start 1", "elect"}, starts{1: "", 2: "txid 1, which " + skips, 3: ""}},
+		"unverified empty segment":    {steps{"elect", "start 1", "elect-elsewhere", "heartbeat", "slow-restart"}, starts{2: skips}},
+		"an empty later segment":      {then(open, "start 12", "elect", "restart"), starts{12: "", 13: skips}},
+		"finalized file removed":      {then(open, "finalize 3 8", "remove 3 8"), starts{5: ""}},
+		"overlap left by Java": {then(open, "finalize 3 8", "file 1 20", "restart", "committed 8"),
+			starts{2: final, 8: final, 9: ""}},
+		"overlap with an in-progress segment": {steps{"elect", "write 3 3", "file 1 20", "restart", "committed 2"},
+			starts{3: "another history"}},
+		"overlap with a new writer": {then(open, "finalize 3 8", "file 1 20", "restart", "elect"), starts{9: final}},
+		"a wiped node": {steps{"wipe", "elect-elsewhere", "finalize 3 8"},
+			starts{9: "", 10: skips, 20: "does not vote"}},
 
-		"a rollback":            {rolledBack, map[storage.TxID]string{9: ""}},
-		"within a recovery":     {then(recovered, "discard 3"), map[storage.TxID]string{3: ""}},
-		"after a rollback":      {afterRollback, map[storage.TxID]string{11: "", 12: discarded, 15: discarded, 21: discarded, 22: ""}},
-		"and after a restart":   {then(afterRollback, "restart", "elect", "finalize 9 10"), map[storage.TxID]string{21: "txid 20, which " + discarded}},
-		"a node that lags then": {then(rolledBack, "elect"), map[storage.TxID]string{15: ""}},
+		"directly after a discard":    {rolledBack, starts{9: ""}},
+		"recovered segment discarded": {then(recovered, "discard 3"), starts{3: ""}},
+		"writes since a discard":      {afterRollback, starts{11: "", 12: discarded, 15: discarded, 21: discarded, 22: ""}},
+		"discard, writes, then restart": {then(afterRollback, "restart", "elect", "finalize 9 10"),
+			starts{21: "txid 20, which " + discarded}},
+		"node lags after a discard": {then(rolledBack, "elect"), starts{15: ""}},
 
-		"a later cTime":         {lateCTime, map[storage.TxID]string{9: "", 10: "", 11: "txid 10 with " + upgraded, 100: upgraded}},
-		"and a finalized copy":  {then(lateCTime, "elect-upgraded 2", "finalize 3 8"), map[storage.TxID]string{10: skips, 11: upgraded}},
-		"and the next NameNode": {then(lateCTime, "elect-elsewhere", "finalize 3 8"), map[storage.TxID]string{11: ""}},
-		"after a format":        {formatted, map[storage.TxID]string{9: "", 10: replaced, 21: "txid 20, which " + replaced, 22: ""}},
-		"its first writer":      {steps{"format 20", "elect"}, map[storage.TxID]string{3: "", 21: ""}},
+		"NameNode has a later cTime":        {lateCTime, starts{9: "", 10: "", 11: "txid 10 with " + upgraded, 100: upgraded}},
+		"later cTime, finalized segment":    {then(lateCTime, "elect-upgraded 2", "finalize 3 8"), starts{10: skips, 11: upgraded}},
+		"only the previous cTime was later": {then(lateCTime, "elect-elsewhere", "finalize 3 8"), starts{11: ""}},
+		"after a format":                    {formatted, starts{9: "", 10: replaced, 21: "txid 20, which " + replaced, 22: ""}},
+		"first writer after a format":       {steps{"format 20", "elect"}, starts{3: "", 21: ""}},
 
-		"no writer since the format":   {initialized, map[storage.TxID]string{8: final, 11: "", 21: ""}},
-		"only elections since":         {then(initialized, "elect", "finalize 3 8", "restart"), map[storage.TxID]string{10: skips, 21: ""}},
-		"a repeated initialization":    {then(formatted, initialized...), map[storage.TxID]string{21: ""}},
-		"no writer since the discard":  {then(rolledBack, "elect", "finalize 3 8"), map[storage.TxID]string{10: skips, 11: "", 21: ""}},
-		"one txid since the discard":   {then(rolledBack, "elect", "write 9 9", "elect", "finalize 9 9"), map[storage.TxID]string{21: discarded}},
-		"no writer since the rollback": {then(undone, "elect", "elect-upgraded 2", "finalize 1 2"), map[storage.TxID]string{11: ""}},
-		"an upgrade without HA":        {then(open, byUpgraded...), map[storage.TxID]string{11: ""}},
-		"even after a rollback":        {then(writtenSince, "elect-upgraded 3", "finalize 3 8"), map[storage.TxID]string{11: ""}},
-		"nothing to roll back":         {slices.Concat(steps{"rollback"}, open, byUpgraded), map[storage.TxID]string{11: ""}},
-		"a repeated rollback":          {then(then(writtenSince, "rollback"), byUpgraded...), map[storage.TxID]string{11: upgraded}},
-		"a restart since the rollback": {then(then(writtenSince, "restart"), byUpgraded...), map[storage.TxID]string{11: ""}},
-		"an upgrade since":             {then(then(writtenSince, "upgrade 1"), byUpgraded...), map[storage.TxID]string{11: ""}},
-		"a failed upgrade since":       {then(then(writtenSince, "stray-upgrade"), byUpgraded...), map[storage.TxID]string{11: upgraded}},
-		"a format since":               {slices.Concat(undone, steps{"format 0", "elect"}, open, byUpgraded), map[storage.TxID]string{11: ""}},
-		"an upgrade to the same cTime": {then(steps{"upgrade 0", "rollback"}, inProgress...), map[storage.TxID]string{11: ""}},
+		"no writer since the format":       {initialized, starts{8: final, 11: "", 21: ""}},
+		"only new epochs since the format": {then(initialized, "elect", "finalize 3 8", "restart"), starts{10: skips, 21: ""}},
+		"a repeated initialization":        {then(formatted, initialized...), starts{21: ""}},
+		"no writer since the discard":      {then(rolledBack, "elect", "finalize 3 8"), starts{10: skips, 11: "", 21: ""}},
+		"one txid since the discard":       {then(rolledBack, "elect", "write 9 9", "elect", "finalize 9 9"), starts{21: discarded}},
+		"no writer since the rollback":     {then(undone, "elect", "elect-upgraded 2", "finalize 1 2"), starts{11: ""}},
+		"an upgrade without HA":            {then(open, byUpgraded...), starts{11: ""}},
+		"new upgrade after a rollback":     {then(writtenSince, "elect-upgraded 3", "finalize 3 8"), starts{11: ""}},
+		"nothing to roll back":             {slices.Concat(steps{"rollback"}, open, byUpgraded), starts{11: ""}},
+		"a repeated rollback":              {then(then(writtenSince, "rollback"), byUpgraded...), starts{11: upgraded}},
+		"a restart since the rollback":     {then(then(writtenSince, "restart"), byUpgraded...), starts{11: ""}},
+		"rollback, then upgrade":           {then(then(writtenSince, "upgrade 1"), byUpgraded...), starts{11: ""}},
+		"rollback, then failed upgrade":    {then(then(writtenSince, "stray-upgrade"), byUpgraded...), starts{11: upgraded}},
+		"rollback, then format":            {slices.Concat(undone, steps{"format 0", "elect"}, open, byUpgraded), starts{11: ""}},
+		"an upgrade to the same cTime":     {then(steps{"upgrade 0", "rollback"}, inProgress...), starts{11: ""}},
 
-		"allowed with that cTime": {then(lateCTime, "allow 15"), map[storage.TxID]string{15: ""}},
-		"allowed repeatedly":      {then(allowed, "start 15", "elect", "start 15", "elect", "finalize 3 8"), map[storage.TxID]string{15: ""}},
-		"until it is committed":   {then(allowed, "start 15", "committed 15", "heartbeat", "elect"), map[storage.TxID]string{15: "is committed"}},
-		"until a discard":         {then(allowed, "discard 9", "elect", "finalize 3 8"), map[storage.TxID]string{15: replaced}},
-		"until a format":          {then(allowed, formatted...), map[storage.TxID]string{15: replaced}},
-		"until a bare format":     {then(allowed, "format 20", "elect", "finalize 3 13"), map[storage.TxID]string{15: skips}},
-		"until a restart":         {then(allowed, "restart"), map[storage.TxID]string{15: replaced}},
-		"an allowed gap":          {then(recovered, "allow 10", "elect", "finalize 3 8"), map[storage.TxID]string{8: final, 9: "", 10: ""}},
-		"allowed in a rollback":   {then(afterRollback, "allow 15"), map[storage.TxID]string{14: discarded, 15: "", 16: discarded}},
-		"until another start":     {then(recovered, "allow 11", "write 9 9", "elect", "finalize 9 9"), map[storage.TxID]string{11: skips}},
+		"allow-gap with a later cTime":    {then(lateCTime, "allow 15"), starts{15: ""}},
+		"allow-gap survives retries":      {then(allowed, "start 15", "elect", "start 15", "elect", "finalize 3 8"), starts{15: ""}},
+		"commit ends allow-gap":           {then(allowed, "start 15", "committed 15", "heartbeat", "elect"), starts{15: "is committed"}},
+		"discard ends allow-gap":          {then(allowed, "discard 9", "elect", "finalize 3 8"), starts{15: replaced}},
+		"format and writes end allow-gap": {then(allowed, formatted...), starts{15: replaced}},
+		"format alone ends allow-gap":     {then(allowed, "format 20", "elect", "finalize 3 13"), starts{15: skips}},
+		"restart ends allow-gap":          {then(allowed, "restart"), starts{15: replaced}},
+		"allow-gap after a recovery":      {then(recovered, "allow 10", "elect", "finalize 3 8"), starts{8: final, 9: "", 10: ""}},
+		"allow-gap after a discard":       {then(afterRollback, "allow 15"), starts{14: discarded, 15: "", 16: discarded}},
+		"another segment ends allow-gap":  {then(recovered, "allow 11", "write 9 9", "elect", "finalize 9 9"), starts{11: skips}},
 	} {
 		for first, refusal := range c.starts {
 			t.Run(fmt.Sprint(name, " at ", first), func(t *testing.T) {
@@ -202,7 +206,7 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 				}
 				coretest.WantError(t, err, javaerr.IllegalState, refusal)
 				if now := o.j.Snapshot(); now.Writer != before.Writer || !slices.Equal(now.Segments, before.Segments) {
-					t.Errorf("the writer's epoch is %d, and the segments are %v", now.Writer, now.Segments)
+					t.Errorf("the refused call changed the journal: writer epoch %d, segments %v", now.Writer, now.Segments)
 				}
 			})
 		}
@@ -230,7 +234,7 @@ func TestRefusedStartHidesNoSegment(t *testing.T) {
 		o.do(step)
 	}
 	if m, err := o.j.EditLogManifest(0, true); err != nil || fmt.Sprint(m.Logs) != "[[1,8] [9,12]]" {
-		t.Errorf("%v, %v", m, err)
+		t.Errorf("manifest = %v, %v; want segments 1-8 and 9-12", m, err)
 	}
 }
 

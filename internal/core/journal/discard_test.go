@@ -20,9 +20,10 @@ func TestFailedDiscardLeavesConsistentState(t *testing.T) {
 		start, highest, committed storage.TxID
 		aside                     int
 	}{
-		"nothing can be done":    {&failing{Match: func(op vfs.Op) bool { return op.Kind == "rename" || op.Path == inProgressPath }}, 4, 8, 3, 0},
-		"one of two is renamed":  {failingOn("rename", first), 1, 3, 0, 1},
-		"the new end is unknown": {failingOn("open", first), 4, 0, 3, 1},
+		"every rename fails": {&failing{Match: func(op vfs.Op) bool { return op.Kind == "rename" || op.Path == inProgressPath }},
+			4, 8, 3, 0},
+		"second rename fails":     {failingOn("rename", first), 1, 3, 0, 1},
+		"last segment unreadable": {failingOn("open", first), 4, 0, 3, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := newEnv(vfs.Inject(vfs.NewMem(), c.fault.Hook), noFetch)

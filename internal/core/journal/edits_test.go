@@ -33,7 +33,7 @@ func TestJournaledEdits(t *testing.T) {
 	}
 	wantEdits(t, j, 1, 1<<31-1, 8)
 	if e, err := j.JournaledEdits(9, 5); err != nil || e.Parts != nil || e.Count != 0 {
-		t.Errorf("nothing new: %+v, %v", e, err)
+		t.Errorf("got %+v, %v; want no new edits", e, err)
 	}
 	wantNoEdits(t, j, 10, javaerr.NewerTxnID, "Highest txn ID available in the journal is 8, but requested txns starting at 10.")
 	wantNoEdits(t, j, 0, javaerr.CacheMiss, "Cache started at txn ID 1 but requested txns starting at 0.")
@@ -69,7 +69,7 @@ func TestFailedWriteIsNotTailed(t *testing.T) {
 			}
 			wantEdits(t, j, 4, 100, 8)
 			if e, err := j.JournaledEdits(9, 100); err != nil || e.Count != 0 {
-				t.Errorf("%d transactions of the failed batch, %v", e.Count, err)
+				t.Errorf("served %d transactions of the failed batch, error %v", e.Count, err)
 			}
 			wantNoEdits(t, j, 10, javaerr.NewerTxnID, "")
 			f.Armed = false
@@ -130,7 +130,7 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 		"nothing":                    {nil, 8},
 		"a new epoch":                {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 8},
 		"a new epoch, all committed": {[]change{commit(8), func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 8},
-		"a higher epoch of a heartbeat": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
+		"heartbeat with a higher epoch": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
 			must(t, j.Heartbeat((&writer{Epoch: 5}).Info()))
 		}}, 8},
 		"a later writer's committed txid": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
@@ -139,15 +139,25 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 		"a later writer's segment": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
 			must(t, j.StartLogSegment((&writer{Epoch: 5}).Info(), 9, layout))
 		}}, 6},
-		"a recovery that cuts off":    {[]change{accept(7)}, 3},
-		"a recovery that adds":        {[]change{accept(12)}, 3},
-		"a recovery without a copy":   {[]change{accept(8)}, 8},
-		"all committed, no copy":      {[]change{commit(8), accept(8)}, 8},
-		"the segment finalized":       {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.FinalizeLogSegment(w.Info(), 4, 8)) }}, 8},
-		"the next segment":            {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.StartLogSegment(w.Info(), 9, layout)) }}, 8},
-		"a segment that begins below": {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.StartLogSegment(w.Info(), 7, layout)) }}, 6},
-		"purged":                      {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.PurgeLogsOlderThan(w.Info(), 4)) }}, 8},
-		"discarded":                   {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { must(t, j.DiscardSegments(4)) }}, 0},
+		"recovery truncates the segment": {[]change{accept(7)}, 3},
+		"recovery extends the segment":   {[]change{accept(12)}, 3},
+		"recovery without a download":    {[]change{accept(8)}, 8},
+		"all committed, no download":     {[]change{commit(8), accept(8)}, 8},
+		"the segment finalized": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
+			must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+		}}, 8},
+		"the next segment": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
+			must(t, j.StartLogSegment(w.Info(), 9, layout))
+		}}, 8},
+		"new segment overlaps the cache": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
+			must(t, j.StartLogSegment(w.Info(), 7, layout))
+		}}, 6},
+		"purged": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
+			must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+		}}, 8},
+		"discarded": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
+			must(t, j.DiscardSegments(4))
+		}}, 0},
 		"formatted": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
 			r, force := formatRequest(), true
 			r.Force = &force
@@ -166,7 +176,7 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 		"a recovery of an earlier segment": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
 			must(t, errors.Join(j.StartLogSegment(w.Info(), 9, layout), j.Write(w.Info(), writes(9, 9, 9))))
 		}, accept(8)}, 8},
-		"an odd batch": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
+		"a miscounted batch": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
 			must(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: 2, Records: frames(9, 9)}))
 		}}, 0},
 		"a torn batch": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
@@ -176,7 +186,7 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			copied := storage.TxID(7)
-			if name == "a recovery that adds" {
+			if name == "recovery extends the segment" {
 				copied = 12
 			}
 			env := withEdits(newEnv(vfs.NewMem(), fetchBytes(segmentFile(4, copied))), 1<<20)
@@ -188,13 +198,13 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 			if tc.last > 0 {
 				wantEdits(t, j, 1, 100, tc.last)
 			} else if e, err := j.JournaledEdits(1, 100); err == nil && e.Count > 0 {
-				t.Errorf("%d transactions are served", e.Count)
+				t.Errorf("%d transactions were served, want none", e.Count)
 			}
 			if (len(*lost) > 0) != strings.HasSuffix(name, " batch") {
-				t.Errorf("reported as lost: %v", *lost)
+				t.Errorf("unexpected EditsCacheLost events: %v", *lost)
 			}
 			if used := env.Edits.Used(); (used > 0) != (tc.last > 0) {
-				t.Errorf("%d bytes are used", used)
+				t.Errorf("unexpected cache usage of %d bytes", used)
 			}
 		})
 	}
@@ -249,9 +259,9 @@ func TestAcceptedBatchIsServed(t *testing.T) {
 		writer      storage.Epoch
 		last        storage.TxID
 	}{
-		"accepted":                  {false, 2, 8},
-		"the acceptance has failed": {true, 2, 6},
-		"a later writer":            {false, 3, 6},
+		"accepted":              {false, 2, 8},
+		"acceptRecovery failed": {true, 2, 6},
+		"a later writer":        {false, 3, 6},
 	} {
 		t.Run(name, func(t *testing.T) {
 			mem := vfs.NewMem()
@@ -282,9 +292,9 @@ func TestStaleSegment(t *testing.T) {
 		call    journal.RequestInfo
 		stale   bool
 	}{
-		"its writer goes on":                     {false, beat(1, 20), false},
+		"the same writer continues":              {false, beat(1, 20), false},
 		"a restart":                              {true, beat(1, 8), false},
-		"a promise":                              {false, beat(2, 0), false},
+		"a new epoch without commits":            {false, beat(2, 0), false},
 		"a later writer has committed its txids": {false, beat(2, 7), true},
 		"more is committed after a restart":      {true, beat(1, 9), true},
 	} {
@@ -335,11 +345,11 @@ func TestEditsAfterARestart(t *testing.T) {
 	j := openJournal(t, withEdits(newEnv(diskAfterKill(mem), noFetch), 1<<20))
 	wantNoEdits(t, j, 8, javaerr.CacheMiss, "Cache is empty")
 	if e, err := j.JournaledEdits(9, 5); err != nil || e.Parts != nil {
-		t.Errorf("%d transactions, %v", e.Count, err)
+		t.Errorf("got %d transactions, %v; want none", e.Count, err)
 	}
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
 	if e, err := j.JournaledEdits(9, 5); err != nil || e.Parts != nil {
-		t.Errorf("%d transactions, %v", e.Count, err)
+		t.Errorf("got %d transactions, %v; want none", e.Count, err)
 	}
 	wantError(t, j.Write(w.Info(), writes(4, 9, 9)), javaerr.JournalOutOfSync, "Writer out of sync")
 	wantNoEdits(t, j, 9, javaerr.CacheMiss, "it is not known what edits_inprogress_0000000000000000009 holds after it")
@@ -435,7 +445,7 @@ func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 		}
 	}
 	if served < 1000/coretest.Sampled {
-		t.Errorf("%d answers: the histories test little", served)
+		t.Errorf("only %d reads were served, too few for a meaningful test", served)
 	}
 }
 
@@ -451,7 +461,7 @@ func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int
 	}
 	last := since + storage.TxID(e.Count) - 1
 	if last > s.Highest {
-		t.Fatalf("seed %d: served up to %d, shown up to %d", seed, last, s.Highest)
+		t.Fatalf("seed %d: served up to txid %d, beyond the highest txid %d", seed, last, s.Highest)
 	}
 	want := editlog.AppendHeader(nil, layout)
 	for _, seg := range s.Segments {
@@ -492,7 +502,7 @@ func TestStaleSegmentAfterAnEmptyOne(t *testing.T) {
 		j = openJournal(t, newEnv(mem, noFetch))
 		must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
 		if m, err := j.EditLogManifest(7, true); err != nil || len(m.Logs) != 1 || !m.Logs[0].Stale {
-			t.Errorf("the manifest is %#v, %v", m, err)
+			t.Errorf("manifest = %#v, %v; want one stale segment", m, err)
 		}
 	}
 }

@@ -117,12 +117,12 @@ func TestLostLock(t *testing.T) {
 		t.Error("a segment stays open in the other node's directory")
 	}
 	if after := describe(other); after != before {
-		t.Errorf("the other node had %s and has %s", before, after)
+		t.Errorf("the other node's journal changed from %s to %s", before, after)
 	}
 	_, _, err = other.NewEpoch(fixtureInfo, 7, "10.0.0.1")
 	must(t, errors.Join(err, other.Close()))
 	if _, _, err := j.NewEpoch(fixtureInfo, 7, "10.0.0.1"); err == nil {
-		t.Error("the other node's promise was made again")
+		t.Error("newEpoch accepted an epoch that the other node had already promised")
 	}
 	must(t, j.StartLogSegment(newWriter(t, j, storage.Epoch(8)).Info(), 9, layout))
 }
@@ -169,7 +169,7 @@ func TestRollbackIsLikeARestart(t *testing.T) {
 	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
 	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo), j.PurgeLogsOlderThan(w.Info(), 4), j.DoRollback()))
 	if s := j.Snapshot(); s.KeepFrom != 0 || !s.LastWrite.IsZero() {
-		t.Errorf("kept from txid %d, last written at %v", s.KeepFrom, s.LastWrite)
+		t.Errorf("KeepFrom = %d, LastWrite = %v; want both reset", s.KeepFrom, s.LastWrite)
 	}
 	must(t, j.PurgeLogsOlderThan(w.Info(), 9))
 	must(t, wantValue(j.Snapshot().Segments, "[]", nil))

@@ -60,15 +60,15 @@ func TestDropMissingWorksInBatches(t *testing.T) {
 	}
 	failing = true
 	if err := j.DropMissing(); !errors.Is(err, errDisk) {
-		t.Errorf("the first part has failed: %v", err)
+		t.Errorf("DropMissing = %v, want the first batch's disk error", err)
 	}
 	listed = 0
 	must(t, j.DropMissing())
 	if left := j.Snapshot().Segments; len(left) != 0 || missing != segments {
-		t.Errorf("all were removed, %d are reported, the journal has %v", missing, left)
+		t.Errorf("after removing all files, %d were reported missing and the journal still lists %v", missing, left)
 	}
 	if listed != 1 || longest != most {
-		t.Errorf("listed %d times, %d files looked at in one go", listed, longest)
+		t.Errorf("listed the directory %d times, and checked up to %d files per batch", listed, longest)
 	}
 }
 
@@ -85,6 +85,6 @@ func TestCallFindsAMissingFile(t *testing.T) {
 	f.Armed = false
 	wantError(t, j.StartLogSegment(w.Info(), 4, layout), javaerr.IllegalState, "is gone but this node has acknowledged txid 8")
 	if in := j.Snapshot().HighestIn; len(*vanished) != 1 || in != storage.InvalidTxID {
-		t.Errorf("reported are %v, the highest txid is in segment %d", *vanished, in)
+		t.Errorf("vanished segments = %v, HighestIn = %d; want one event and no segment", *vanished, in)
 	}
 }

@@ -22,7 +22,7 @@ func TestPurgeAfterClose(t *testing.T) {
 	again := openJournal(t, newEnv(mem, noFetch))
 	remove()
 	if segments := again.Snapshot().Segments; len(segments) != 2 || !exists(t, mem, journalRoot+"/current/"+storage.FinalizedName(1, 3)) {
-		t.Errorf("the next process has %v, and the one before removes their files", segments)
+		t.Errorf("the closed journal purged files of the next process, which lists %v", segments)
 	}
 }
 

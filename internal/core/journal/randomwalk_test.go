@@ -160,7 +160,7 @@ var walkOps = []struct {
 		want := w.m.newEpoch(e)
 		first, ok, err := w.j.NewEpoch(fixtureInfo, e, "10.0.0.1")
 		if list := w.m.firsts(); err == nil && (ok != (len(list) > 0) || ok && first != list[len(list)-1]) {
-			w.t.Errorf("newEpoch answers %d %t, segments %v", first, ok, list)
+			w.t.Errorf("newEpoch = %d, %t; the model has segments %v", first, ok, list)
 		}
 		return want, err
 	}},
@@ -323,7 +323,7 @@ func (w *walk) checkAnswer(first storage.TxID, a journal.RecoveryAnswer, s *walk
 		a.Committed = 0
 	}
 	if got != text || a != want {
-		w.t.Errorf("prepareRecovery answers %s %+v, want %s %+v", got, a, text, want)
+		w.t.Errorf("prepareRecovery = %s %+v, want %s %+v", got, a, text, want)
 	}
 }
 
@@ -383,7 +383,7 @@ func (w *walk) check() {
 	manifest, err := w.j.EditLogManifest(0, true)
 	if m.overlap() {
 		if javaerr.ClassOf(err) != javaerr.IllegalState {
-			w.t.Errorf("manifest %s, %v of overlapping segments", manifest, err)
+			w.t.Errorf("manifest = %s, %v; want an error for overlapping segments", manifest, err)
 		}
 		return
 	}

@@ -25,7 +25,7 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 				for _, first := range []storage.TxID{4, 20} {
 					scan, err := readSegment(t, j, first)
 					if err == nil && scan.HasTxns() && scan.End > answered {
-						t.Errorf("before %s a reader sees txid %d, answered is %d", when, scan.End, answered)
+						t.Errorf("before %s a reader sees txid %d, but only %d is acknowledged", when, scan.End, answered)
 					}
 					if err == nil && scan.HasTxns() {
 						looked++
@@ -54,7 +54,7 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 				must(t, j.Write(w.Info(), writes(4, answered+1, last)))
 				answered = last
 				if scan, err := readSegment(t, j, 4); err != nil || scan.End != last {
-					t.Errorf("answered is %d, a reader sees %d, %v", last, scan.End, err)
+					t.Errorf("txid %d is acknowledged, but a reader sees %d, %v", last, scan.End, err)
 				}
 			}
 			write(9)
@@ -63,7 +63,7 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 			write(13)
 			fail = "writeat"
 			if err := j.Write(w.Info(), writes(4, 14, 15)); err == nil {
-				t.Fatal("a failed write was answered")
+				t.Fatal("a failed write was acknowledged")
 			}
 			fail = ""
 			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
@@ -83,7 +83,7 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 			must(t, j.Write(w.Info(), writes(20, 20, 20)))
 			answered = 20
 			if looked < 20 {
-				t.Errorf("looked at %d segments only", looked)
+				t.Errorf("only %d segments were read, too few for a meaningful test", looked)
 			}
 		})
 	}

@@ -56,7 +56,7 @@ func TestPrepareCompletesAccept(t *testing.T) {
 			err := j.AcceptRecovery(t.Context(), newWriter(t, j, 2).Info(), accept, "x")
 			wantError(t, err, javaerr.IOException, errDisk.Error())
 			if s := j.Snapshot(); s.Highest != 8 {
-				t.Errorf("the highest txid is %d although the copy is not in its place", s.Highest)
+				t.Errorf("the highest txid is %d before the download was renamed, want 8", s.Highest)
 			}
 			w := newWriter(t, j, 3)
 			wantCause(t, prepareError(j, w, 4), errDisk)
@@ -87,7 +87,7 @@ func TestAcceptFailsIfRecordCannotBeWritten(t *testing.T) {
 	f.Armed = true
 	for _, last := range []storage.TxID{8, 9} {
 		if err := accept(t, j, w, 4, last); err == nil || !slices.Equal(names(t, mem, currentDir), before) {
-			t.Errorf("up to txid %d: %v, %v", last, err, names(t, mem, currentDir))
+			t.Errorf("accept up to txid %d = %v, files %v; want an error and unchanged files", last, err, names(t, mem, currentDir))
 		}
 	}
 }
@@ -103,7 +103,7 @@ func TestAcceptOfAFinalizedRange(t *testing.T) {
 	writeTo(t, mem, currentDir+"paxos/4", record)
 	must(t, accept(t, j, newWriter(t, j, 3), 4, 8))
 	if left := names(t, mem, currentDir+"paxos"); len(left) > 0 {
-		t.Errorf("paxos/ has %v", left)
+		t.Errorf("paxos/ contains %v, want it empty", left)
 	}
 }
 
@@ -130,7 +130,7 @@ func TestAcceptAgain(t *testing.T) {
 	wantError(t, err, javaerr.IllegalState, " ; journal id: ns1")
 	writeTo(t, mem, currentDir+"paxos/1", record[:3])
 	if _, err := j.PrepareRecovery(w.Info(), 1); err == nil || javaerr.ClassOf(err) == javaerr.IllegalState {
-		t.Errorf("half a record: %v", err)
+		t.Errorf("prepareRecovery with a truncated record = %v, want a parse error", err)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestAcceptOfAnEarlierSegment(t *testing.T) {
 	} {
 		must(t, step())
 		if s := j.Snapshot(); s.Highest != 12 || s.HighestIn != 10 {
-			t.Fatalf("txid %d in segment %d", s.Highest, s.HighestIn)
+			t.Fatalf("the highest txid is %d in segment %d, want 12 in segment 10", s.Highest, s.HighestIn)
 		}
 	}
 }
@@ -159,11 +159,11 @@ func TestAcceptBeforeAStartedSegment(t *testing.T) {
 		committed, started      storage.TxID
 		has, finalized, refused bool
 	}{
-		"the next one was started":  {committed: 8, started: 9, refused: true},
-		"the node has the segment":  {committed: 8, started: 9, has: true},
-		"the next one is finalized": {committed: 8, started: 9, finalized: true},
-		"none was started":          {committed: 8},
-		"this one was started":      {committed: 3, started: 4},
+		"next segment started":     {committed: 8, started: 9, refused: true},
+		"the node has the segment": {committed: 8, started: 9, has: true},
+		"next segment finalized":   {committed: 8, started: 9, finalized: true},
+		"no segment started":       {committed: 8},
+		"same segment started":     {committed: 3, started: 4},
 	} {
 		j := openJournal(t, newEnv(vfs.NewMem(), fetchBytes(segmentFile(4, 8))))
 		must(t, j.Format(formatRequest()))
@@ -194,7 +194,7 @@ func TestAcceptReplacesDamagedRecord(t *testing.T) {
 	j := openJournal(t, newEnv(mem, noFetch))
 	w := newWriter(t, j, 13)
 	if answer, err := j.PrepareRecovery(w.Info(), 4); err == nil {
-		t.Errorf("prepareRecovery answers %v", answer.Segment)
+		t.Errorf("prepareRecovery = %v, want an error", answer.Segment)
 	}
 	accept := journal.SegmentState{Start: 4, End: 8, InProgress: true}
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), accept, "x"))

@@ -30,14 +30,14 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 		from    string            // the expected source of the accepted copy, or "" if the call fails
 		err     string
 	}{
-		{"the named one has it", map[string][]byte{named: good}, []string{second}, []string{named}, named, ""},
-		{"another one has it", map[string][]byte{second: good}, []string{second}, []string{named, second}, second, ""},
-		{"the named one sends another end", map[string][]byte{named: segmentFile(1, 3), second: good}, []string{second},
+		{"named source succeeds", map[string][]byte{named: good}, []string{second}, []string{named}, named, ""},
+		{"fallback succeeds", map[string][]byte{second: good}, []string{second}, []string{named, second}, second, ""},
+		{"named source has the wrong end", map[string][]byte{named: segmentFile(1, 3), second: good}, []string{second},
 			[]string{named, second}, second, ""},
-		{"a second one is bad too", map[string][]byte{second: segmentFile(1, 5), third: good}, []string{second, third},
+		{"first fallback is bad too", map[string][]byte{second: segmentFile(1, 5), third: good}, []string{second, third},
 			[]string{named, second, third}, third, ""},
-		{"the named one is not asked again", nil, []string{named, second}, []string{named, second}, "", "404"},
-		{"no node has it finalized", map[string][]byte{second: good}, nil, []string{named}, "", "404"},
+		{"named source is not retried", nil, []string{named, second}, []string{named, second}, "", "404"},
+		{"no fallback exists", map[string][]byte{second: good}, nil, []string{named}, "", "404"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var asked []string
@@ -63,17 +63,17 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 			w := newWriter(t, j, 3)
 			err := j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 1, End: 4}, named)
 			if from != c.from || (err == nil) != (c.from != "") || err != nil && !strings.Contains(err.Error(), c.err) {
-				t.Errorf("came from %q: %v", from, err)
+				t.Errorf("downloaded from %q, error %v", from, err)
 			}
 			if !slices.Equal(asked, c.asked) {
 				t.Errorf("asked %q, want %q", asked, c.asked)
 			}
 			if len(c.sources) == 0 && len(*failed) > 0 || len(asked) > 1 && (len(*failed) == 0 || (*failed)[0].From != named) {
-				t.Errorf("the named source is reported if others are tried, and else is in the answer: %+v", *failed)
+				t.Errorf("SourceFailed events = %+v; want the named source reported only if fallbacks were tried", *failed)
 			}
 			for _, url := range asked[1:] {
 				if slices.ContainsFunc(*failed, func(e journal.SourceFailed) bool { return e.From == url }) == (url == from) {
-					t.Errorf("%s was asked, and reported are %+v", url, *failed)
+					t.Errorf("%s was tried, and must be reported only if it failed: %+v", url, *failed)
 				}
 			}
 			if err == nil {
@@ -151,12 +151,12 @@ func TestWrongDownloads(t *testing.T) {
 			err := j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 9, InProgress: true}, "x")
 			wantError(t, err, javaerr.IOException, "4 to 9 were expected")
 			if after := names(t, mem, journalRoot+"/current"); strings.Join(after, " ") != strings.Join(before, " ") {
-				t.Errorf("files %v, were %v", after, before)
+				t.Errorf("the files changed to %v from %v", after, before)
 			}
 			answer, err := j.PrepareRecovery(w.Info(), 4)
 			must(t, err)
 			if answer.HasAccepted || answer.Segment == nil || answer.Segment.End != 8 {
-				t.Errorf("prepareRecovery answers %+v of %v", answer, answer.Segment)
+				t.Errorf("prepareRecovery = %+v with segment %v, want the original segment", answer, answer.Segment)
 			}
 		})
 	}

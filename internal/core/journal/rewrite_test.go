@@ -69,7 +69,7 @@ func startBlockedCall(t *testing.T, call func() error) <-chan error {
 	result := make(chan error, 1)
 	go func() { result <- call() }()
 	if time.Sleep(time.Minute); len(result) > 0 {
-		t.Errorf("the call has not waited")
+		t.Errorf("the call returned without waiting")
 	}
 	return result
 }
@@ -168,7 +168,7 @@ func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 				result := startBlockedCall(t, func() error { return call(t, s) })
 				must(t, s.Close())
 				if err := <-result; !errors.Is(err, journal.ErrClosed) || ct.Exists(t, s.mem, renewedPath) {
-					t.Errorf("after the stop: %v, and %v", err, ct.Names(t, s.mem, ct.Root+"/current"))
+					t.Errorf("after Close: error %v, files %v", err, ct.Names(t, s.mem, ct.Root+"/current"))
 				}
 				s.finish()
 				must(t, wantValue(s.Snapshot().Bad, "[]", nil))
@@ -263,7 +263,7 @@ func TestBackgroundRewrite_FileChanges(t *testing.T) {
 		s.finish()
 		must(t, wantValue(s.Snapshot().Highest, 3, nil))
 		if ct.Exists(t, s.mem, ct.InProgressPath) || ct.Exists(t, s.mem, renewedPath) || len(s.Snapshot().Bad) > 0 {
-			t.Errorf("after a purge: %v, bad are %v", ct.Names(t, s.mem, ct.Root+"/current"), s.Snapshot().Bad)
+			t.Errorf("after a purge: files %v, bad segments %v", ct.Names(t, s.mem, ct.Root+"/current"), s.Snapshot().Bad)
 		}
 	})
 }

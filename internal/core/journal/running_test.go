@@ -20,7 +20,7 @@ func TestRunning(t *testing.T) {
 	})
 	j, w := written(t, newEnv(fsys, noFetch))
 	if op, n := j.Running(); op != "" || n != 0 {
-		t.Errorf("%s (%d), but no call is under way", op, n)
+		t.Errorf("Running = %s, %d while no call is running", op, n)
 	}
 	hanging = true
 	done := make(chan error, 1)
@@ -28,11 +28,11 @@ func TestRunning(t *testing.T) {
 	<-hangs
 	op, first := j.Running()
 	if _, again := j.Running(); op != "journal" || first == 0 || again != first {
-		t.Errorf("%q, %d and then %d, while a sync hangs", op, first, again)
+		t.Errorf("while a sync hangs, Running = %q, %d and then %d; want the same journal call", op, first, again)
 	}
 	close(healed)
 	must(t, <-done)
 	if op, n := j.Running(); op != "" || n != 0 {
-		t.Errorf("%s (%d) is still under way", op, n)
+		t.Errorf("Running = %s, %d after the call returned", op, n)
 	}
 }

@@ -93,7 +93,7 @@ func TestDeletedRecoveryRecordStaysDeleted(t *testing.T) {
 	answer, err := j.PrepareRecovery(newWriter(t, j, 5).Info(), 4)
 	must(t, err)
 	if answer.HasAccepted || answer.Segment == nil || answer.Segment.End != 6 {
-		t.Errorf("prepareRecovery answers %+v of %v", answer, answer.Segment)
+		t.Errorf("prepareRecovery = %+v with segment %v, want end 6 and no accepted recovery", answer, answer.Segment)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestFinalizeShortenedFile(t *testing.T) {
 		change(t, mem, inProgressPath, func(b []byte) []byte { return b[:size] })
 		wantError(t, j.FinalizeLogSegment(w.Info(), 4, 8), javaerr.IOException, "bytes on disk but 113 were written")
 		if got := len(readFrom(t, mem, inProgressPath)); got != int(size) {
-			t.Errorf("the file had %d bytes and has %d", size, got)
+			t.Errorf("the file's size changed from %d to %d bytes", size, got)
 		}
 		_, err := j.PrepareRecovery(newWriter(t, j, 2).Info(), 4)
 		wantError(t, err, javaerr.IOException, "acknowledged txid 8")
@@ -207,7 +207,7 @@ func TestFinalizeAfterAStartOver(t *testing.T) {
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 	if s := j.Snapshot(); s.Highest != 8 || s.HighestIn != 4 {
-		t.Errorf("txid %d in segment %d", s.Highest, s.HighestIn)
+		t.Errorf("the highest txid is %d in segment %d, want 8 in segment 4", s.Highest, s.HighestIn)
 	}
 }
 

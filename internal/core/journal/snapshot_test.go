@@ -68,19 +68,19 @@ func TestHighestFollowsItsSegment(t *testing.T) {
 		change      func(*Journal)
 		in, highest storage.TxID
 	}{
-		"cut":                              {func(j *Journal) { Access{j}.Repaired(4, 6) }, 4, 6},
-		"cut to its first txid":            {func(j *Journal) { Access{j}.Repaired(4, 4) }, 4, 4},
-		"cut to nothing":                   {func(j *Journal) { Access{j}.Repaired(4, 3) }, none, 3},
-		"an earlier one is cut to nothing": {func(j *Journal) { Access{j}.Repaired(1, 0) }, 4, 8},
-		"a later one is repaired":          {func(j *Journal) { Access{j}.Repaired(8, 8) }, 8, 8},
-		"removed":                          {func(j *Journal) { j.dropped([]storage.Segment{finalized(4, 8)}) }, none, 8},
-		"an earlier one is removed":        {func(j *Journal) { j.dropped([]storage.Segment{finalized(1, 3)}) }, 4, 8},
-		"an earlier one is verified":       {func(j *Journal) { j.verified(1, 8) }, 4, 8},
+		"cut":                                {func(j *Journal) { Access{j}.Repaired(4, 6) }, 4, 6},
+		"truncated to its first txid":        {func(j *Journal) { Access{j}.Repaired(4, 4) }, 4, 4},
+		"truncated to empty":                 {func(j *Journal) { Access{j}.Repaired(4, 3) }, none, 3},
+		"earlier segment truncated to empty": {func(j *Journal) { Access{j}.Repaired(1, 0) }, 4, 8},
+		"later segment repaired":             {func(j *Journal) { Access{j}.Repaired(8, 8) }, 8, 8},
+		"removed":                            {func(j *Journal) { j.dropped([]storage.Segment{finalized(4, 8)}) }, none, 8},
+		"earlier segment removed":            {func(j *Journal) { j.dropped([]storage.Segment{finalized(1, 3)}) }, 4, 8},
+		"earlier segment verified":           {func(j *Journal) { j.verified(1, 8) }, 4, 8},
 	} {
 		j := &Journal{highestIn: 4, highest: 8}
 		j.trust = segmentTrust{written: map[storage.TxID]written{}, bad: []BadSegment{{First: 1, Trust: Unverified}}}
 		if c.change(j); j.highestIn != c.in || j.highest != c.highest {
-			t.Errorf("%s: txid %d in segment %d", name, j.highest, j.highestIn)
+			t.Errorf("%s: the highest txid is %d in segment %d", name, j.highest, j.highestIn)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestSegmentStaysStaleUntilWrittenAgain(t *testing.T) {
 	for first, want := range map[storage.TxID]storage.TxID{1: storage.InvalidTxID, 4: storage.InvalidTxID, 5: 4} {
 		j := &Journal{passed: 4}
 		if j.writtenAgainFrom(first); j.passed != want {
-			t.Errorf("from txid %d on: %d", first, j.passed)
+			t.Errorf("after writtenAgainFrom(%d), passed = %d", first, j.passed)
 		}
 	}
 }

@@ -33,9 +33,9 @@ func TestLostTransactions(t *testing.T) {
 		lose      func(mem vfs.FS, file string)
 		trust     journal.Trust
 	}{
-		{"cut in the header", false, cutTo(3), journal.Damaged},
-		{"without a transaction", false, cutTo(8), journal.Damaged},
-		{"with the first transaction", false, cutTo(8 + frameLen), journal.Damaged},
+		{"truncated in the header", false, cutTo(3), journal.Damaged},
+		{"truncated after the header", false, cutTo(8), journal.Damaged},
+		{"truncated after the first transaction", false, cutTo(8 + frameLen), journal.Damaged},
 		{"without the last transactions", false, cutTo(8 + 3*frameLen), journal.Damaged},
 		{"with flags in the header", false, func(mem vfs.FS, file string) { flip(t, mem, file, 7) }, journal.Damaged},
 		{"removed", false, remove, journal.Missing},
@@ -80,7 +80,7 @@ func TestFailedSync(t *testing.T) {
 			j, w := written(t, newEnv(withFailingSyncs(mem, &refuse), noFetch))
 			refuse = true
 			if err := j.Write(w.Info(), writes(4, 9, 10)); err == nil {
-				t.Fatal("a batch was acknowledged that the disk refused")
+				t.Fatal("a batch was acknowledged although the disk refused the write")
 			}
 			if restart {
 				must(t, j.Close())
@@ -91,7 +91,7 @@ func TestFailedSync(t *testing.T) {
 			answer, err := j.PrepareRecovery(w.Info(), 4)
 			must(t, err)
 			if answer.Segment == nil || answer.Segment.End < 8 {
-				t.Fatalf("prepareRecovery answers %v, acknowledged was txid 8", answer.Segment)
+				t.Fatalf("prepareRecovery returned %v, but txid 8 was acknowledged", answer.Segment)
 			}
 			wantPrepared(t, j, w, *answer.Segment)
 			wantPrepared(t, openJournal(t, newEnv(mem.CrashClone(nil), noFetch)), w, *answer.Segment)
@@ -105,7 +105,7 @@ func TestWriterContinuesAfterFailedSync(t *testing.T) {
 	j, w := written(t, newEnv(withFailingSyncs(vfs.NewMem(), &refuse), noFetch))
 	refuse = true
 	if err := j.Write(w.Info(), writes(4, 9, 10)); err == nil {
-		t.Fatal("a batch was acknowledged that the disk refused")
+		t.Fatal("a batch was acknowledged although the disk refused the write")
 	}
 	refuse = false
 	must(t, j.StartLogSegment(w.Info(), 11, layout))
@@ -196,7 +196,7 @@ func TestSegmentThatCannotBeOpened(t *testing.T) {
 	}), nil))
 	full = true
 	if _, _, err := j.NewEpoch(fixtureInfo, 2, "10.0.0.1"); !errors.Is(err, syscall.EMFILE) {
-		t.Errorf("newEpoch answers %v", err)
+		t.Errorf("newEpoch = %v, want EMFILE", err)
 	}
 	full = false
 	wantPrepared(t, j, newWriter(t, j, 3), journal.SegmentState{Start: 4, End: 8, InProgress: true})
@@ -219,7 +219,7 @@ func TestSegmentsOfAnotherProcess(t *testing.T) {
 
 			j = openJournal(t, newEnv(mem, noFetch))
 			if _, err := readSegment(t, j, 4); (err == nil) != (name == "finalized") {
-				t.Errorf("before the recovery readers get: %v", err)
+				t.Errorf("unexpected result of a read before the recovery: %v", err)
 			}
 			wantPrepared(t, j, newWriter(t, j, 2), journal.SegmentState{Start: 4, End: 8, InProgress: name != "finalized"})
 			if got := string(readFrom(t, mem.CrashClone(nil), journalRoot+"/current/"+other)); got != string(segmentFile(4, 8)) {
@@ -238,7 +238,7 @@ func TestMissingIsNotForgotten(t *testing.T) {
 		"newEpoch": func(*testing.T, *journal.Journal, *writer, *bool) {},
 		"finalizeLogSegment": func(t *testing.T, j *journal.Journal, w *writer, _ *bool) {
 			if err := j.FinalizeLogSegment(w.Info(), 4, 8); err == nil {
-				t.Error("finalized, and there is no file")
+				t.Error("a segment without a file was finalized")
 			}
 		},
 		"startLogSegment without space, then a purge": func(t *testing.T, j *journal.Journal, w *writer, full *bool) {
@@ -357,10 +357,10 @@ func TestBadChecksumInLastFrame(t *testing.T) {
 		last, accepted storage.TxID
 		damaged        bool
 	}{
-		"accepted before it": {5, 4, false},
-		"accepted with it":   {5, 5, true},
-		"not accepted":       {5, 0, true},
-		"the only frame":     {1, 0, true},
+		"accepted without the bad frame": {5, 4, false},
+		"accepted with the bad frame":    {5, 5, true},
+		"not accepted":                   {5, 0, true},
+		"the only frame":                 {1, 0, true},
 	} {
 		env := newEnv(vfs.NewMem(), noFetch)
 		j := openJournal(t, env)
@@ -403,7 +403,7 @@ func TestBadSegmentWhy(t *testing.T) {
 	b := journal.BadSegment{Reason: "a wrong bit"}
 	first := b.Why()
 	if b.NotRepaired = errors.New("jn2 is silent\njn3 too"); first != b.Reason || b.Why() != "a wrong bit; not repaired: jn2 is silent jn3 too" {
-		t.Errorf("%q, then %q", first, b.Why())
+		t.Errorf("Why = %q before the failed repair and %q after it", first, b.Why())
 	}
 }
 
@@ -427,7 +427,7 @@ func TestCorruptLengthCausesNoLargeAllocation(t *testing.T) {
 	answer, err := j.PrepareRecovery(newWriter(t, j, 2).Info(), 4)
 	runtime.ReadMemStats(&after)
 	if err == nil {
-		t.Errorf("prepareRecovery answers %v, %v", answer.Segment, err)
+		t.Errorf("prepareRecovery = %v, %v; want an error", answer.Segment, err)
 	}
 	if took := after.TotalAlloc - before.TotalAlloc; took > 16<<20 {
 		t.Errorf("%d bytes were allocated", took)

@@ -138,7 +138,7 @@ func (s *upgradeStep) checkAfterRestart(t *testing.T, disk *vfs.Mem) {
 		want = s.ends
 	}
 	if now.Highest != want {
-		t.Fatalf("it ends at txid %d, want %d", now.Highest, want)
+		t.Fatalf("the journal ends at txid %d, want %d", now.Highest, want)
 	}
 	s.repeat(t, j, isUpgraded)
 
@@ -183,7 +183,7 @@ func TestWriterAbandonsAnUpgrade(t *testing.T) {
 		must(t, errors.Join(j.DoPreUpgrade(), call()))
 		wantEvents(t, abandoned, journal.UpgradeAbandoned{Reason: reason})
 		if exists(t, env.FS, journalRoot+"/previous.tmp") {
-			t.Errorf("%s, and the upgrade goes on", reason)
+			t.Errorf("%s: the upgrade was not abandoned", reason)
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 func wantPromised(t *testing.T, j *journal.Journal, want storage.Epoch) {
 	t.Helper()
 	if epoch, err := j.LastPromisedEpoch(); err != nil || epoch != want {
-		t.Fatalf("epoch %d is promised, %v, want %d", epoch, err, want)
+		t.Fatalf("LastPromisedEpoch = %d, %v; want %d", epoch, err, want)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestVoteEvents(t *testing.T) {
 	must(t, j.StartLogSegment((&writer{Epoch: 9}).Info(), 1, layout))
 	must(t, j.Close())
 	_ = openJournal(t, env)
-	want("after a writer came")
+	want("after a writer started a segment")
 }
 
 // TestWipedCurrentWithPreviousDirectory: a wiped current/ next to a previous/ is not mistaken for an interrupted upgrade, and the promised
@@ -256,7 +256,7 @@ func TestVoteErrorIncludesRemedy(t *testing.T) {
 	peers.Promised = nil
 	j.ClaimVote(t.Context())
 	if got := j.VoteRemedy(); got != "" {
-		t.Errorf("a journal that votes: %q", got)
+		t.Errorf("VoteRemedy = %q for a voting journal, want none", got)
 	}
 }
 
@@ -293,7 +293,7 @@ func TestRegainingVotePersistsCommittedTxID(t *testing.T) {
 	j = openJournal(t, newEnv(mem.CrashClone(nil), noFetch))
 	w := newWriter(t, j, 2)
 	if answer, err := j.PrepareRecovery(w.Info(), 4); err != nil || !answer.HasCommitted || answer.Committed != 8 {
-		t.Errorf("a recovery hears %+v, %v: want txid 8 as committed", answer, err)
+		t.Errorf("prepareRecovery = %+v, %v; want committed txid 8", answer, err)
 	}
 	wantError(t, j.StartLogSegment(w.Info(), 8, layout), javaerr.IllegalState, "txid 8 is committed")
 	must(t, j.StartLogSegment(withCommitted(w.Info(), 20), 9, layout)) // a lagging node may receive a later committed txid
@@ -324,11 +324,11 @@ func TestVoteDoesNotBringBackADroppedBatch(t *testing.T) {
 // than its own and at most storage.MaxLearned.
 func TestWhichPromisesAreLearned(t *testing.T) {
 	for name, hear := range map[string]func(*journal.Journal, storage.Epoch){
-		"asking": func(j *journal.Journal, _ storage.Epoch) { j.ClaimVote(t.Context()) },
-		"a writer's call": func(j *journal.Journal, _ storage.Epoch) {
+		"ClaimVote": func(j *journal.Journal, _ storage.Epoch) { j.ClaimVote(t.Context()) },
+		"StartLogSegment": func(j *journal.Journal, _ storage.Epoch) {
 			_ = j.StartLogSegment(journal.RequestInfo{Epoch: -1}, 1, layout)
 		},
-		"being told": func(j *journal.Journal, e storage.Epoch) { must(t, j.LearnPromise(e)) },
+		"LearnPromise": func(j *journal.Journal, e storage.Epoch) { must(t, j.LearnPromise(e)) },
 	} {
 		peers := &fakePeers{Promised: errors.New("something was promised")}
 		j, _, env := wipedJournal(t, peers)
@@ -341,8 +341,8 @@ func TestWhichPromisesAreLearned(t *testing.T) {
 		if got := *raised; len(got) != 2 || got[0].New != 5 || got[1].New != storage.MaxLearned {
 			t.Errorf("%s: %+v", name, got)
 		}
-		if name == "asking" && !errors.Is(j.NoClaim(), peers.Promised) {
-			t.Errorf("why it has no vote: %v", j.NoClaim())
+		if name == "ClaimVote" && !errors.Is(j.NoClaim(), peers.Promised) {
+			t.Errorf("NoClaim = %v, want the peers' error", j.NoClaim())
 		}
 	}
 }

@@ -46,15 +46,15 @@ func TestViewDetectsDirectoryProblems(t *testing.T) {
 		refusal, problem string // expected in the errors from Contents and Examine, respectively
 		votes            bool
 	}{
-		"in order":        {st.Formatted(t), "", "", true},
-		"empty":           {st.NewDisk(t), "", "", false},
-		"a format began":  {st.Formatted(t).Mkdir("formatted.tmp"), "", "", true},
-		"half a format":   {st.Formatted(t).Rename("current", "formatted.tmp"), "in the middle", "", false},
-		"half an upgrade": {st.Formatted(t).Mkdir("previous.tmp"), "in the middle", "in the middle", true},
-		"inconsistent":    {st.Formatted(t).Mkdir("previous.tmp").Mkdir("removed.tmp"), "too many", "too many", true},
-		"no VERSION":      {st.Formatted(t).Remove("current/VERSION"), "", "there is no VERSION", false},
-		"a low promise":   {st.Formatted(t).Put("current/last-promised-epoch", "3\n"), "", "one of them is damaged", false},
-		"an empty record": {st.Formatted(t).Put("current/paxos/7", ""), "", "Bad persisted data", true},
+		"healthy":             {st.Formatted(t), "", "", true},
+		"empty":               {st.NewDisk(t), "", "", false},
+		"a format began":      {st.Formatted(t).Mkdir("formatted.tmp"), "", "", true},
+		"interrupted format":  {st.Formatted(t).Rename("current", "formatted.tmp"), "in the middle", "", false},
+		"interrupted upgrade": {st.Formatted(t).Mkdir("previous.tmp"), "in the middle", "in the middle", true},
+		"inconsistent":        {st.Formatted(t).Mkdir("previous.tmp").Mkdir("removed.tmp"), "too many", "too many", true},
+		"no VERSION":          {st.Formatted(t).Remove("current/VERSION"), "", "there is no VERSION", false},
+		"promise too low":     {st.Formatted(t).Put("current/last-promised-epoch", "3\n"), "", "one of them is damaged", false},
+		"an empty record":     {st.Formatted(t).Put("current/paxos/7", ""), "", "Bad persisted data", true},
 	} {
 		v := storage.ViewOf(c.disk.Mem, st.RootDir)
 		if _, err := v.Contents(); !says(err, c.refusal) {

@@ -26,7 +26,7 @@ func TestInspect_Unreadable(t *testing.T) {
 	for kind, want := range map[string]bool{"": false, "open": false, "readat": true} {
 		fail = kind
 		if found := d.Inspect(seg); (found != nil) != want {
-			t.Errorf("%s fails: %+v", kind, found)
+			t.Errorf("when %s fails, Inspect = %+v", kind, found)
 		}
 	}
 }
@@ -45,6 +45,6 @@ func TestInspectAndScrub(t *testing.T) {
 		t.Errorf("stopped: %v, without a file: %v, %d files left open", stopped, gone, d.files-files)
 	}
 	if got := st.OpenSegment.NotWhole(errors.New("it is short")); got != st.OpenSegment.Name+" is short" {
-		t.Errorf("a segment in progress: %s", got)
+		t.Errorf("NotWhole of an in-progress segment = %s", got)
 	}
 }

@@ -233,7 +233,7 @@ func TestGeneration(t *testing.T) {
 			}
 			before := d.Generation()
 			if d.Generation() != before {
-				t.Error("it changes by being asked")
+				t.Error("reading the generation changed it")
 			}
 			armed = true
 			if err := tt.run(d); (err != nil) != tt.wantErr {
@@ -243,7 +243,7 @@ func TestGeneration(t *testing.T) {
 				t.Fatalf("%q did not fail", tt.fail)
 			}
 			if changed := d.Generation() != before; changed != tt.changes {
-				t.Errorf("changed: %v, want %v", changed, tt.changes)
+				t.Errorf("generation changed: %v, want %v", changed, tt.changes)
 			}
 		})
 	}
@@ -258,7 +258,7 @@ func TestGenerationChangesWhenRootAppears(t *testing.T) {
 	other := st.MustOpen(t, mem)
 	st.Must(t, other.Format(st.FixtureInfo, false))
 	if err := d.Format(st.FixtureInfo, true); err == nil || d.Generation() != before {
-		t.Errorf("formatted under the other's lock: %v", err)
+		t.Errorf("Format while another process holds the lock = %v, want an error and the same generation", err)
 	}
 	st.Must(t, other.Close())
 	if err := d.Format(st.FixtureInfo, false); err == nil || d.State() != storage.Normal || d.Generation() == before {

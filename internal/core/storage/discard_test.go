@@ -63,9 +63,9 @@ func TestDiscard(t *testing.T) {
 			storage.FinalizedName(10, 12)}, nil, 0, ""},
 		{"from a boundary", 4, []string{storage.FinalizedName(4, 6), storage.InProgressName(7), storage.FinalizedName(10, 12)},
 			[]string{storage.FinalizedName(1, 3)}, 3, ""},
-		{"a segment in progress below it does not count", 9, []string{storage.FinalizedName(10, 12)},
+		{"an earlier in-progress segment is ignored", 9, []string{storage.FinalizedName(10, 12)},
 			[]string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6), storage.InProgressName(7)}, 8, ""},
-		{"nothing there, committed rises", 20, nil, []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6),
+		{"nothing to discard, committed txid rises", 20, nil, []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6),
 			storage.InProgressName(7), storage.FinalizedName(10, 12)}, 19, ""},
 		{"inside a segment", 5, nil, nil, 8, "Cannot discard from txid 5 on: EditLogFile(file=" + st.CurrentDir + "/" + storage.FinalizedName(4, 6)},
 		{"the last txid of a segment", 12, nil, nil, 8, "Cannot discard from txid 12 on: "},
@@ -154,7 +154,7 @@ func TestDiscardOutsideTheIndex(t *testing.T) {
 	d.hook = func(op vfs.Op) error {
 		if op.Path == d.Path(st.Finalized(10, 12)) &&
 			(d.existsAfterPowerCut(st.Finalized(10, 11)) || d.existsAfterPowerCut(st.Finalized(13, 15))) {
-			return errors.New("a file that was put in is still on the disk")
+			return errors.New("a manually added file is still on the disk")
 		}
 		return nil
 	}

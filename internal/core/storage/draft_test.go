@@ -36,7 +36,7 @@ func TestDraft(t *testing.T) {
 			t.Errorf("%q fails: a second Finish succeeds", fails)
 		}
 		if err := files.Place(why, w, to); (err == nil) != (fails == "") || st.Exists(t, mem, to) != (fails == "") {
-			t.Errorf("%q fails: placed: %v", fails, err)
+			t.Errorf("when %q fails, Place = %v", fails, err)
 		}
 		st.Must(t, w.Close())
 	}

@@ -53,15 +53,15 @@ func TestScanMakesDurable(t *testing.T) {
 				s, _, err := d.Find(10)
 				st.Must(t, err)
 				if d.Verified(s) {
-					t.Error("sound after a failed sync")
+					t.Error("the segment is verified after a failed sync")
 				}
 				if r, err := d.OpenSegment(s); err == nil {
-					t.Errorf("readers are shown %d bytes of what may not last", r.Visible)
+					t.Errorf("readers see %d bytes that may not be durable", r.Visible)
 				}
 				scan, err := d.Scan(s)
 				st.Must(t, err)
 				if scan.End < 10 || !d.Verified(s) {
-					t.Errorf("the scan ends at %d, sound %t", scan.End, d.Verified(s))
+					t.Errorf("the scan ends at txid %d, verified: %t", scan.End, d.Verified(s))
 				}
 				if left := scanAfterPowerCut(t, mem); left.End != scan.End {
 					t.Errorf("scanned up to %d, a power cut leaves %d", scan.End, left.End)
@@ -79,7 +79,7 @@ func TestScanMakesDurable(t *testing.T) {
 				}
 				for _, op := range *ops {
 					if op.Kind == "writeat" {
-						t.Errorf("written again: %v", op)
+						t.Errorf("the second scan rewrote the segment: %v", op)
 					}
 				}
 				st.Must(t, d.Finalize(s, scan.End))
@@ -99,7 +99,7 @@ func TestUnsyncedSegmentIsWrittenFirst(t *testing.T) {
 			st.Must(t, err)
 			for range 2 {
 				if scan, err := d.Scan(s); err != nil || scan.End != 12 || !d.Verified(s) {
-					t.Errorf("ends at %d, sound %t, %v", scan.End, d.Verified(s), err)
+					t.Errorf("the scan ends at txid %d, verified: %t, error %v", scan.End, d.Verified(s), err)
 				}
 			}
 			if got := st.ReadFrom(t, mem.CrashClone(nil), st.RootDir+"/"+name); got != st.SegmentFile(10, 12) {
@@ -151,7 +151,7 @@ func scanFailsAt(t *testing.T, evict func() bool, full bool, n int) bool {
 		return false
 	}
 	if (err == nil) != d.Verified(s) || err != nil && !errors.Is(err, storage.ErrUnverified) {
-		t.Errorf("operation %d: sound %t after %v", n, d.Verified(s), err)
+		t.Errorf("operation %d: verified is %t after error %v", n, d.Verified(s), err)
 	}
 	if left := scanAfterPowerCut(t, mem); left.End < 10 || err == nil && left.End != scan.End {
 		t.Errorf("operation %d: scanned up to %d, %v; a power cut leaves %d", n, scan.End, err, left.End)
@@ -184,7 +184,7 @@ func TestFoundDownloadIsDurable(t *testing.T) {
 			_, err = f.WriteAt([]byte(st.SegmentFile(7, 8)), 0)
 			st.Must(t, err)
 			if f.Sync() == nil {
-				t.Fatal("no error")
+				t.Fatal("Sync succeeded, want an error")
 			}
 			st.Must(t, f.Close())
 			renamed, err := d.CompleteAccept(st.AcceptedRecord)
@@ -225,7 +225,7 @@ func TestRestartedSegmentIsHiddenUntilPublished(t *testing.T) {
 	r, err := d.OpenSegment(s)
 	st.Must(t, err)
 	if scan, err := editlog.ScanSegment(r.File, r.Visible); err != nil || scan.End != 10 {
-		t.Fatalf("before: up to %d, %v", scan.End, err)
+		t.Fatalf("before the segment is restarted, readers see up to txid %d, %v; want 10", scan.End, err)
 	}
 	old = s
 	w, err = d.StartSegment(10, -67)
@@ -236,7 +236,7 @@ func TestRestartedSegmentIsHiddenUntilPublished(t *testing.T) {
 	st.Must(t, err)
 	for _, r := range append(early, now) {
 		if r.Visible > editlog.HeaderLen {
-			t.Errorf("a reader is shown %d bytes of a file that is being made", r.Visible)
+			t.Errorf("a reader sees %d bytes of a file that is still being created", r.Visible)
 		}
 	}
 	st.Must(t, w.Sync())
@@ -244,7 +244,7 @@ func TestRestartedSegmentIsHiddenUntilPublished(t *testing.T) {
 	now, err = d.OpenSegment(s)
 	st.Must(t, err)
 	if scan, err := editlog.ScanSegment(now.File, now.Visible); err != nil || scan.End != 11 {
-		t.Errorf("published: up to %d, %v", scan.End, err)
+		t.Errorf("after publishing, readers see up to txid %d, %v; want 11", scan.End, err)
 	}
 }
 
@@ -295,13 +295,13 @@ func TestLatestSegmentIsReadOnce(t *testing.T) {
 			}
 			ends(9)
 			if reads == 0 {
-				t.Error("it was not read at all")
+				t.Error("the segment was never read")
 			}
 			reads = 0
 			ends(9)
 			ends(9)
 			if reads > 0 {
-				t.Errorf("read again, %d times", reads)
+				t.Errorf("the unchanged segment was read %d more times", reads)
 			}
 			info, err := os.Stat(file)
 			st.Must(t, err)

@@ -27,7 +27,7 @@ func TestUnreadableRecordStopsOnlyItsRecovery(t *testing.T) {
 		return nil
 	}))
 	if _, err := d.PromisedEpoch(); err != nil {
-		t.Errorf("the promise: %v", err)
+		t.Errorf("PromisedEpoch: %v", err)
 	}
 }
 
@@ -49,7 +49,7 @@ func TestOpenCopiesEpochsAfterInterruptedJavaUpgrade(t *testing.T) {
 				d.Remove("current/last-writer-epoch").Put("current/committed-txid", "")
 			}, 3, 3, 18},
 			{"both epochs copied", func(d *st.Disk) { d.Remove("current/committed-txid") }, 3, 3, 18},
-			{"all copied, and gone on", func(d *st.Disk) {
+			{"all copied, then updated", func(d *st.Disk) {
 				d.Put("current/last-promised-epoch", "8\n").Put("current/last-writer-epoch", "8\n").
 					Put("current/committed-txid", hint(25))
 			}, 8, 8, 25},
@@ -73,7 +73,7 @@ func TestOpenCopiesEpochsAfterInterruptedJavaUpgrade(t *testing.T) {
 				st.WantPromised(t, dir, tt.promised)
 				st.WantCommitted(t, dir, tt.committed)
 				if e, err := dir.WriterEpoch(); err != nil || e != tt.writer {
-					t.Errorf("writer %v %v, want %v", e, err, tt.writer)
+					t.Errorf("WriterEpoch = %v, %v; want %v", e, err, tt.writer)
 				}
 			})
 		}
@@ -89,7 +89,7 @@ func TestPromiseAfterFailedSync(t *testing.T) {
 		before, after func(d *storage.Dir) error
 		fail          string // the operation that fails in after
 	}{
-		{"at once", nil, nil, ""},
+		{"no later operation", nil, nil, ""},
 		{"abandoned upgrade", nil, (*storage.Dir).PreUpgrade, ""},
 		{"failed rollback", upgrade, st.Rollback, "rename previous"},
 	} {
@@ -106,7 +106,7 @@ func TestPromiseAfterFailedSync(t *testing.T) {
 			}
 			fail = "syncdir current"
 			if err := d.SetPromisedEpoch(12); !errors.Is(err, syscall.EIO) {
-				t.Fatalf("the promise: %v", err)
+				t.Fatalf("SetPromisedEpoch = %v, want EIO", err)
 			}
 			if fail = c.fail; c.after != nil {
 				if err := c.after(d); (err != nil) != (c.fail != "") {
@@ -144,15 +144,16 @@ func TestOnlyMissingEpochsAreCopied(t *testing.T) {
 		change func(*st.Disk)
 		want   string
 	}{
-		"the writer's epoch":                {func(d *st.Disk) { d.Remove("current" + writer) }, "5 4 8, votes: true"},
-		"the committed txid":                {func(d *st.Disk) { d.Remove("current"+committed).Put("current"+writer, "5\n") }, "5 5 8, votes: true"},
-		"an empty promise":                  {func(d *st.Disk) { d.Put("current"+promise, "") }, "fails"},
-		"an empty writer's epoch":           {func(d *st.Disk) { d.Put("current"+writer, "") }, "fails"},
-		"nothing, and previous/ is damaged": {func(d *st.Disk) { d.Put("previous"+writer, "x") }, "5 4 8, votes: true"},
-		"another promise than a damaged one": {func(d *st.Disk) {
+		"writer epoch missing": {func(d *st.Disk) { d.Remove("current" + writer) }, "5 4 8, votes: true"},
+		"committed txid missing": {func(d *st.Disk) { d.Remove("current"+committed).Put("current"+writer, "5\n") },
+			"5 5 8, votes: true"},
+		"promised epoch empty":            {func(d *st.Disk) { d.Put("current"+promise, "") }, "fails"},
+		"writer epoch empty":              {func(d *st.Disk) { d.Put("current"+writer, "") }, "fails"},
+		"none missing, previous/ corrupt": {func(d *st.Disk) { d.Put("previous"+writer, "x") }, "5 4 8, votes: true"},
+		"promised epoch corrupt in previous/": {func(d *st.Disk) {
 			d.Put("previous"+promise, "x").Put("current"+promise, "0\n").Remove("current" + writer)
 		}, "0 0 8, votes: true"},
-		"no promise in either": {func(d *st.Disk) {
+		"epochs missing in both directories": {func(d *st.Disk) {
 			d.Remove("current" + promise).Remove("previous" + promise).Remove("current" + writer).Remove("previous" + writer)
 		}, "0 0 8, votes: false"},
 	} {
@@ -176,7 +177,7 @@ func TestOnlyMissingEpochsAreCopied(t *testing.T) {
 
 	mem := st.Formatted(t).Remove("current"+promise).Remove("current"+writer).CopyDir("current", "previous").Remove(st.Finalized(1, 3)).DurableCopy()
 	if got := epochsAfterOpen(mem); st.Exists(t, mem, st.RootDir+"/current"+promise) {
-		t.Errorf("emptied, and no promise in either: one was made up: %s", got)
+		t.Errorf("Open invented a promised epoch that neither directory had: %s", got)
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 // TestFormat: a format follows Java's Journal.format and JNStorage.format, under the lock.
 func TestFormat(t *testing.T) {
 	other := storage.StorageInfo{LayoutVersion: -63, NamespaceID: 42, ClusterID: "b:c", CTime: 0}
-	t.Run("a missing root, durably", func(t *testing.T) {
+	t.Run("creates a missing root durably", func(t *testing.T) {
 		mem := vfs.NewMem()
 		d := st.MustOpen(t, mem)
 		st.Must(t, d.Format(other, false))
@@ -32,7 +32,7 @@ func TestFormat(t *testing.T) {
 			t.Error("no paxos/, which 2.7 needs")
 		}
 	})
-	t.Run("refused over anything in current", func(t *testing.T) {
+	t.Run("refused if current is not empty", func(t *testing.T) {
 		mem := st.NewDisk(t).Put("current/stray", "x").DurableCopy()
 		d := st.MustOpen(t, mem)
 		st.WantError(t, d.Format(other, false), javaerr.InconsistentFSState, "Directory "+st.RootDir+
@@ -61,7 +61,7 @@ func TestFormat(t *testing.T) {
 		st.WantRootEntries(t, mem, "current", "edits.sync", "in_use.lock", "previous")
 		st.WantEmptyJournal(t, st.MustOpen(t, mem.CrashClone(nil)), other)
 	})
-	t.Run("a kept previous state gives no epochs to the new one", func(t *testing.T) {
+	t.Run("epochs are not inherited from previous", func(t *testing.T) {
 		mem := st.NewDisk(t).RecoveredFixture("3.4.2").CopyDir("current", "previous").DurableCopy()
 		d := st.MustOpen(t, mem)
 		st.Must(t, d.Format(st.FixtureInfo, true))
@@ -108,7 +108,7 @@ func TestOpenCompletesAFormat(t *testing.T) {
 	}{
 		{"between the renames", func(d *st.Disk) { withNew(d).Rename("current", "current.tmp") },
 			"", storage.Normal, other},
-		{"between the renames, beside previous",
+		{"between the renames, with previous",
 			func(d *st.Disk) {
 				withNew(d).CopyDir("current", "previous").Rename("current", "current.tmp").
 					Put("formatted.tmp/last-promised-epoch", "0\n").Put("formatted.tmp/last-writer-epoch", "0\n").
@@ -117,16 +117,16 @@ func TestOpenCompletesAFormat(t *testing.T) {
 			"", storage.Normal, other},
 		{"before the renames", func(d *st.Disk) { withNew(d) }, "", storage.Normal, st.FixtureInfo},
 		{"before VERSION", func(d *st.Disk) { d.Mkdir("formatted.tmp/paxos") }, "", storage.Normal, st.FixtureInfo},
-		{"of a missing current", func(d *st.Disk) { withNew(d).Remove("current") },
+		{"current is missing", func(d *st.Disk) { withNew(d).Remove("current") },
 			"", storage.NotFormatted, storage.StorageInfo{}},
-		{"no VERSION in the new one", func(d *st.Disk) { d.Mkdir("formatted.tmp").Rename("current", "current.tmp") },
+		{"no VERSION in formatted.tmp", func(d *st.Disk) { d.Mkdir("formatted.tmp").Rename("current", "current.tmp") },
 			"", storage.NotFormatted, storage.StorageInfo{}},
 		{"s03 with garbage", func(d *st.Disk) {
 			withNew(d).Mkdir("current.tmp").CopyDir("current", "previous").Remove("current/VERSION")
 		}, noVersion, 0, storage.StorageInfo{}},
 		{"previous alone", func(d *st.Disk) { d.CopyDir("current", "previous").Remove("current") },
 			noVersion, 0, storage.StorageInfo{}},
-		{"previous and a cut formatted.tmp", func(d *st.Disk) {
+		{"previous and an incomplete formatted.tmp", func(d *st.Disk) {
 			d.CopyDir("current", "previous").Rename("current", "current.tmp").Mkdir("formatted.tmp")
 		}, noVersion, 0, storage.StorageInfo{}},
 	}
@@ -142,7 +142,7 @@ func TestOpenCompletesAFormat(t *testing.T) {
 				after := st.Tree(t, mem, st.RootDir)
 				delete(after, "in_use.lock")
 				if !maps.Equal(before, after) {
-					t.Error("Open changed what it refused")
+					t.Error("Open changed a directory that it rejected")
 				}
 				return
 			}
@@ -199,7 +199,7 @@ func TestPowerCutDuringFormatLikePeer(t *testing.T) {
 		st.WantVote(t, "after a power cut", after, storage.Vote{Withheld: true})
 	}
 	if formattedCuts == 0 || formattedCuts == len(cuts) {
-		t.Errorf("%d of %d disks were formatted: this shows nothing", formattedCuts, len(cuts))
+		t.Errorf("%d of %d crash images were formatted, want some but not all", formattedCuts, len(cuts))
 	}
 }
 
@@ -207,11 +207,11 @@ func TestPowerCutDuringFormatLikePeer(t *testing.T) {
 func TestFormatLikePeerRejectsUsedDirectory(t *testing.T) {
 	d := st.MustOpen(t, st.Formatted(t).DurableCopy())
 	if err := d.FormatLikePeer(st.FixtureInfo); err == nil {
-		t.Error("a directory with edits was formatted after a peer")
+		t.Error("FormatLikePeer formatted a directory with edits")
 	}
 	st.Must(t, d.PreUpgrade())
 	if err := d.FormatLikePeer(st.FixtureInfo); err == nil {
-		t.Error("a directory in the middle of an upgrade was formatted after a peer")
+		t.Error("FormatLikePeer formatted a directory in the middle of an upgrade")
 	}
 }
 

@@ -33,7 +33,7 @@ func TestNodesPreallocateAtDifferentBatches(t *testing.T) {
 			}
 		}
 		if slices.Sort(all); len(slices.Compact(slices.Clone(all))) != len(all) {
-			t.Errorf("batches of %d: nodes grow for the same one: %v", c.batch, all)
+			t.Errorf("batches of %d: several nodes preallocate at the same batch: %v", c.batch, all)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func TestSegmentsAreSnapshots(t *testing.T) {
 		want = append(want, storage.Segment{First: first, Last: first, Name: storage.FinalizedName(first, first)})
 	}
 	if !slices.Equal(d.Segments(), want) {
-		t.Errorf("in the end: %v", d.Segments())
+		t.Errorf("final segments = %v", d.Segments())
 	}
 }
 
@@ -84,7 +84,7 @@ func TestIndexIsNotListedAgain(t *testing.T) {
 	st.Must(t, download.Promote(r))
 	st.Finalize(t, d, 10, 12)
 	if lists != 0 {
-		t.Errorf("listed %d times", lists)
+		t.Errorf("the directory was listed %d times, want 0", lists)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestOpenSegmentFollowsARename(t *testing.T) {
 		}
 	}
 	st.Must(t, mem.Rename(st.RootDir+"/"+st.InProgress(7), st.RootDir+"/"+st.Finalized(7, 9)))
-	check("renamed, and the index does not know")
+	check("renamed without updating the index")
 	st.Must(t, mem.Remove(st.RootDir+"/"+st.Finalized(7, 9)))
 	if _, err := d.OpenSegment(before); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("gone: %v", err)

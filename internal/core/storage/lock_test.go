@@ -47,7 +47,7 @@ func TestLockText(t *testing.T) {
 		mem := st.NewDisk(t).Put("in_use.lock", old).DurableCopy()
 		st.MustOpen(t, mem)
 		if got := st.ReadFrom(t, mem, st.RootDir+"/in_use.lock"); got != st.Owner {
-			t.Errorf("after %q: %q", old, got)
+			t.Errorf("in_use.lock contained %q, and now contains %q instead of the owner", old, got)
 		}
 	}
 }
@@ -116,14 +116,14 @@ func TestReopenAfterLostLockSeesOtherNodesChanges(t *testing.T) {
 	st.Must(t, other.Finalize(other.Segments()[0], 5))
 	st.Must(t, other.Close())
 	if err := d.SetPromisedEpoch(6); !errors.Is(err, storage.ErrLostLock) {
-		t.Errorf("the promise of 6: %v", err)
+		t.Errorf("SetPromisedEpoch(6) = %v, want ErrLostLock", err)
 	}
 	d.Reopen()
 	if e, err := d.PromisedEpoch(); err != nil || e != 7 || len(d.Segments()) != 1 || d.Segments()[0].InProgress {
 		t.Errorf("repaired: promised %d, %v, segments %v", e, err, d.Segments())
 	}
 	if s := st.ReadFrom(t, vfs.OS(), root+"/current/last-promised-epoch"); s != "7\n" {
-		t.Errorf("the promise of 7 is now %q", s)
+		t.Errorf("last-promised-epoch contains %q, want 7", s)
 	}
 }
 
@@ -133,7 +133,7 @@ func TestNothingIsChangedAfterTheLockIsLost(t *testing.T) {
 	segment := d.Segments()[0]
 	before := st.Tree(t, vfs.OS(), root)
 	if err := d.SetPromisedEpoch(6); !errors.Is(err, storage.ErrLostLock) {
-		t.Fatalf("a promise: %v", err)
+		t.Fatalf("SetPromisedEpoch = %v, want ErrLostLock", err)
 	}
 	d.Reopen()
 	st.WantError(t, d.LostLock(), javaerr.IOException, "Cannot lock storage "+root+". The directory is already locked")
@@ -240,7 +240,7 @@ func TestNothingIsChangedWithoutTheLock(t *testing.T) {
 					}
 					st.WantError(t, err, javaerr.IOException, "Directory "+st.RootDir+" is not locked by this journal and not formatted")
 					if openName == "unusable" && !errors.Is(err, fs.ErrPermission) {
-						t.Errorf("does not say why: %v", err)
+						t.Errorf("the error does not wrap the permission error: %v", err)
 					}
 				})
 			}

@@ -21,13 +21,13 @@ func TestDropMissing(t *testing.T) {
 		words string // the expected error message, or "" for success
 	}{
 		{"removed", func(d *st.Disk) { d.Remove(st.Finalized(1, 3)).Remove(st.Finalized(4, 6)) }, "[7]", ""},
-		{"another root", func(d *st.Disk) { d.Remove("").Mkdir("current") }, "[1 4 7]", "in_use.lock of " + st.RootDir},
-		{"another's root", func(d *st.Disk) {
+		{"root recreated", func(d *st.Disk) { d.Remove("").Mkdir("current") }, "[1 4 7]", "in_use.lock of " + st.RootDir},
+		{"root replaced by a copy", func(d *st.Disk) {
 			d.CopyDir("current", "../new/current").Remove("").Rename("../new", "").Put("in_use.lock", "1@x")
 			d.Remove(st.Finalized(1, 3))
 		}, "[1 4 7]", "in_use.lock of " + st.RootDir},
 		{"an empty current/", func(d *st.Disk) { d.Remove("current").Mkdir("current") }, "[1 4 7]", "Directory " + st.RootDir},
-		{"another's current/", func(d *st.Disk) {
+		{"current/ of another journal", func(d *st.Disk) {
 			d.Remove("current").Put("current/VERSION", "namespaceID=1\nstorageType=JOURNAL_NODE\ncTime=0\nclusterID=CID-x\nlayoutVersion=-67\n")
 		}, "[1 4 7]", st.CurrentDir + " was replaced: VERSION says lv=-67;cid=CID-x;nsid=1;c=0"},
 	} {

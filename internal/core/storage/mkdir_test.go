@@ -57,7 +57,7 @@ func TestCheckBaseDir(t *testing.T) {
 			}
 			st.Must(t, err)
 			if !st.Exists(t, mem.CrashClone(nil), tt.dir) {
-				t.Error("not durable")
+				t.Error("the new directory did not survive a power cut")
 			}
 		})
 	}

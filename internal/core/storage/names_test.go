@@ -47,7 +47,7 @@ func TestParseSegmentName(t *testing.T) {
 		"edits_inprogress_9223372036854775808", "Edits_1-3", "fsimage_3", "edits_1-3\n",
 	} {
 		if got, ok := storage.ParseSegmentName(name); ok {
-			t.Errorf("%q was taken for %+v", name, got)
+			t.Errorf("%q was wrongly parsed as %+v", name, got)
 		}
 	}
 }
@@ -130,7 +130,7 @@ func FuzzNames(f *testing.F) {
 			}
 		}
 		if kinds > 1 {
-			t.Errorf("%q is of %d kinds", name, kinds)
+			t.Errorf("%q parses as %d kinds of file name, want at most one", name, kinds)
 		}
 		x, y := storage.TxID(a&math.MaxInt64), storage.TxID(b&math.MaxInt64)
 		if s, ok := storage.ParseSegmentName(storage.FinalizedName(x, y)); !ok || s.First != x || s.Last != y || s.InProgress {

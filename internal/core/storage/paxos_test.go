@@ -28,7 +28,7 @@ func FuzzPaxosRecord(f *testing.F) {
 			return
 		}
 		if r.Start != storage.TxID(first) {
-			t.Fatalf("record of %d taken for %d", r.Start, first)
+			t.Fatalf("the record of segment %d was accepted for segment %d", r.Start, first)
 		}
 		b, err := storage.AppendPaxos(nil, r)
 		if err != nil {
@@ -71,7 +71,7 @@ func TestPaxosErrors(t *testing.T) {
 		}
 	}
 	if r, err := storage.ParsePaxos(append(good, "whatever"...), 16); err != nil || r.End != 19 {
-		t.Errorf("what follows the message was looked at: %v %v", r, err)
+		t.Errorf("trailing bytes affected the result: %v, %v", r, err)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestReturnedRecordIsDurable(t *testing.T) {
 			st.Must(t, d.SetPaxos(st.AcceptedRecord))
 			*failing = true
 			if err := do(d); !errors.Is(err, syscall.EIO) {
-				t.Fatalf("the change: %v", err)
+				t.Fatalf("changing the record returned %v, want EIO", err)
 			}
 			for _, first := range []storage.TxID{1, 7} {
 				if r, ok, err := d.Paxos(first); !errors.Is(err, syscall.EIO) {
@@ -129,7 +129,7 @@ func TestRecordInNewPaxosDir(t *testing.T) {
 	d := st.MustOpen(t, fsys)
 	*failing = true
 	if err := d.SetPaxos(st.AcceptedRecord); !errors.Is(err, syscall.EIO) {
-		t.Fatalf("the directory: %v", err)
+		t.Fatalf("SetPaxos = %v, want EIO", err)
 	}
 	*failing = false
 	st.Must(t, d.SetPaxos(st.AcceptedRecord))
@@ -170,7 +170,7 @@ func TestReadAccepted(t *testing.T) {
 	}
 	st.WriteTo(t, mem, st.CurrentDir+"/"+storage.DownloadName(16, 2), nil)
 	if _, found, err := view.ReadAccepted(16); found || err == nil {
-		t.Errorf("beside its download: %v, %v", found, err)
+		t.Errorf("ReadAccepted while the download exists = %v, %v; want an error", found, err)
 	}
 }
 

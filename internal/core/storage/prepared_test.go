@@ -17,12 +17,12 @@ func TestPreparedFilesNeedTheLock(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	d := st.MustOpen(t, mem)
 	if !d.RoomToPrepare() {
-		t.Error("an open directory prepares nothing")
+		t.Error("RoomToPrepare = false for an open directory")
 	}
 	d.PrepareWriterEpoch(9)
 	st.Must(t, d.Close())
 	if d.RoomToPrepare() {
-		t.Error("a closed directory prepares files")
+		t.Error("RoomToPrepare = true for a closed directory")
 	}
 	st.MustOpen(t, mem).PrepareWriterEpoch(10)
 	st.Must(t, d.Close())
@@ -62,7 +62,7 @@ func TestPreparingAgain(t *testing.T) {
 	d.PrepareWriterEpoch(6)
 	d.PrepareWriterEpoch(7)
 	if got := d.disk.Read("gojn.next/epoch"); got != "7\n" {
-		t.Errorf("%q is prepared", got)
+		t.Errorf("the prepared epoch file contains %q, want 7", got)
 	}
 	st.Must(t, d.Close())
 	d.PrepareWriterEpoch(8)

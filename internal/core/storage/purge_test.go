@@ -45,13 +45,13 @@ func TestPurgeRules(t *testing.T) {
 		deleted   []string
 		stale     []string
 	}{
-		{"nothing below 0, but .stale", 0, 10, nil, []string{stale2, stale30}},
-		{"nothing below -1", -1, 30, nil, []string{stale2, stale10}},
-		{"nothing was opened here: after a restart", 1, storage.InvalidTxID, nil, []string{stale2, stale10, stale30}},
+		{"min 0 only marks segments stale", 0, 10, nil, []string{stale2, stale30}},
+		{"negative min deletes nothing", -1, 30, nil, []string{stale2, stale10}},
+		{"no segment opened since the restart", 1, storage.InvalidTxID, nil, []string{stale2, stale10, stale30}},
 		{"the segment that contains min stays", 3, 10, slices.Concat([]string{"paxos/1", stale2}, aside(2)), []string{stale30}},
 		{"min is a first txid", 4, 10,
 			slices.Concat([]string{"paxos/1", storage.FinalizedName(1, 3), stale2}, aside(2)), []string{stale30}},
-		{"the open one stays whatever min", 100, 10,
+		{"the open segment is never purged", 100, 10,
 			slices.Concat([]string{"paxos/1", "paxos/4", "paxos/4.tmp", "paxos/10", "paxos/007", storage.FinalizedName(1, 3),
 				storage.FinalizedName(4, 6), storage.FinalizedName(7, 9), stale2, stale30, last}, aside(2), aside(5), aside(20)), nil},
 		{"all", 100, 99,
@@ -157,7 +157,7 @@ func TestWhilePurgedFilesAreRemoved(t *testing.T) {
 			st.Must(t, w.Promote(r))
 			st.Must(t, d.Settle())
 		}, []string{storage.InProgressName(4), storage.InProgressName(7)}},
-		{"a copy is accepted, and not yet in its place", func(t *testing.T, d *storage.Dir, _ *st.Disk) {
+		{"a download is accepted but not yet renamed", func(t *testing.T, d *storage.Dir, _ *st.Disk) {
 			w, err := d.CreateDownload(2, 5)
 			st.Must(t, err)
 			_, err = w.Write([]byte(st.SegmentFile(2, 3)))
@@ -197,7 +197,7 @@ func TestWhilePurgedFilesAreRemoved(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			restarted := c.want
-			if c.name == "a copy is accepted, and not yet in its place" { // Open completes the accepted recovery.
+			if c.name == "a download is accepted but not yet renamed" { // Open completes the accepted recovery.
 				restarted = append(seven, storage.InProgressName(2))
 			}
 			st.CoreRig.WhilePurging(t, c.do, c.want, restarted)
@@ -244,7 +244,7 @@ func TestInterruptedPurge(t *testing.T) {
 		t.Errorf("after Close %v were removed: %+v", removed, r)
 	}
 	if left := fmt.Sprint(len(st.MustOpen(t, st.DurableCopy(mem)).Segments())); left != "6" {
-		t.Errorf("%s segments are left", left)
+		t.Errorf("%s segments are left, want 6", left)
 	}
 }
 
@@ -257,7 +257,7 @@ func TestPurgeBoundary(t *testing.T) {
 		st.Must(t, err)
 		st.WantSet(t, "deleted", r.Deleted, []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6)})
 		if d.access.Owns(finalizedFrom(1, 3)) {
-			t.Error("a purged segment is still the node's own")
+			t.Error("Owns = true for a purged segment")
 		}
 	}
 }

@@ -80,7 +80,7 @@ func TestPromote(t *testing.T) {
 	r.finish()
 	st.Must(t, r.w.Promote(st.AcceptedRecord))
 	if r.read > 0 {
-		t.Errorf("%d reads", r.read)
+		t.Errorf("got %d reads, want none", r.read)
 	}
 	r.want(st.SegmentFile(7, 8))
 	if err := r.w.Promote(st.AcceptedRecord); !errors.Is(err, fs.ErrClosed) {
@@ -102,7 +102,7 @@ func TestCompleteAccept(t *testing.T) {
 	r.finish()
 	r.fail = "rename"
 	if err := r.w.Promote(st.AcceptedRecord); err == nil {
-		t.Fatal("no error")
+		t.Fatal("Promote succeeded, want an error")
 	}
 	r.fail = ""
 	st.Must(t, r.w.Abandon())
@@ -187,7 +187,7 @@ func TestAbandon(t *testing.T) {
 		}, false},
 		"not synced": {func(r *recovery) {
 			if r.fail = "sync"; r.w.Finish() == nil {
-				t.Error("it is finished")
+				t.Error("Finish succeeded despite the failed sync")
 			}
 			r.fail = ""
 		}, false},
@@ -197,7 +197,7 @@ func TestAbandon(t *testing.T) {
 			c.prepare(r)
 			st.Must(t, errors.Join(r.w.Abandon(), r.w.Abandon()))
 			if st.Exists(t, r.mem, downloadPath) != c.kept || st.Exists(t, r.mem, downloadPath+".part") {
-				t.Errorf("left are %q", st.Names(t, r.mem, st.CurrentDir))
+				t.Errorf("unexpected files after Abandon: %q", st.Names(t, r.mem, st.CurrentDir))
 			}
 			_, err := r.w.Write([]byte("x"))
 			for _, err := range []error{err, r.w.Finish(), r.w.Promote(st.AcceptedRecord)} {
@@ -229,7 +229,7 @@ func TestDownloadAgain(t *testing.T) {
 	}
 	st.Must(t, again.Abandon())
 	if got := st.ReadFrom(t, r.mem, downloadPath); got != st.SegmentFile(7, 8) {
-		t.Errorf("the finished one has %d bytes", len(got))
+		t.Errorf("the finished download changed to %d bytes", len(got))
 	}
 }
 

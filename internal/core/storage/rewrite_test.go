@@ -38,7 +38,7 @@ func TestRewriteReportsEachFailure(t *testing.T) {
 			run:    (*spiedDir).scanOpenSegment, harmless: "statfs .|close current/edits.*|remove " + rewriteTempFile,
 			after: func(d *spiedDir, failed string, err error) {
 				if d.wantVerified(st.OpenSegment, err == nil); d.has(rewriteTempFile) {
-					t.Errorf("%s has failed, and the copy stays", failed)
+					t.Errorf("%s failed, and the temporary copy was not removed", failed)
 				}
 			},
 		}.failEach(t)
@@ -54,10 +54,10 @@ func TestRewriteRunsOutOfSpace(t *testing.T) {
 	st.LimitFreeSpace(d.disk.Mem, 4096, 100)
 	r.Run()
 	if n := len(d.disk.Read(rewriteTempFile)); n > 0 {
-		t.Errorf("the copy keeps %d bytes", n)
+		t.Errorf("the temporary copy still occupies %d bytes", n)
 	}
 	if _, err := d.EndRewrite(r); err != nil || d.disk.Read(st.InProgress(7)) != st.SegmentFile(7, 500) {
-		t.Errorf("the segment is not rewritten as it was: %v", err)
+		t.Errorf("the rewrite failed or changed the segment: %v", err)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestRewriteKeepsADamagedFile(t *testing.T) {
 	d := spyOnFormatted(t)
 	st.CorruptSegment(t, d.disk.Mem, st.CurrentDir, 4, 6)
 	if _, err := d.Scan(d.Segments()[1]); err != nil || d.did("rename") {
-		t.Errorf("%v, after %q", err, d.ops)
+		t.Errorf("Scan = %v with operations %q, want no error and no rename", err, d.ops)
 	}
 	d.wantVerified(d.Segments()[1], false)
 }

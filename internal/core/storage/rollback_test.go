@@ -65,7 +65,7 @@ func TestRollbackRepeatedAfterKill(t *testing.T) {
 	st.Must(t, d.SetPromisedEpoch(12)) // acknowledged, durable in current/
 	kill = true
 	if _, err := d.Rollback(); err == nil || !killed {
-		t.Fatal("not killed")
+		t.Fatal("the rollback was not interrupted")
 	}
 	_ = d.Close()
 	kill = false

@@ -116,7 +116,7 @@ func TestFinalizeTruncatesOnlyPadding(t *testing.T) {
 			st.Must(t, d.Close())
 		}
 		if err := d.Finalize(st.OpenSegment, 9); (err != nil) != c.closed || d.did("truncate") != c.cut {
-			t.Errorf("%s: %v, after %q", name, err, d.ops)
+			t.Errorf("%s: Finalize = %v with operations %q", name, err, d.ops)
 		}
 	}
 	d := spyOnFormatted(t)

@@ -215,7 +215,7 @@ func TestSegmentFailsAtEachOperation(t *testing.T) {
 					}
 				}
 				if got := r.ops[did:]; !slices.Equal(got, []string{"close"}) || st.ReadFrom(t, m, firstSegment) != before {
-					t.Errorf("after the failure it did %v, or changed the file", got)
+					t.Errorf("after the failure, the writer performed %v (want only close) or changed the file", got)
 				}
 				st.Must(t, w.Abort())
 			})
@@ -284,13 +284,13 @@ func TestFailedSegmentKeepsUnsyncedBatches(t *testing.T) {
 					t.Errorf("Close: %v", err)
 				}
 				if got := strings.Join(r.ops[created:], " "); got != c.ops {
-					t.Errorf("did %s, want %s", got, c.ops)
+					t.Errorf("operations = %s, want %s", got, c.ops)
 				}
 				if w.Offset() != int64(len(header+"acknowledged")) || (w.Synced() == w.Offset()) == c.syncFailed {
 					t.Errorf("offset %d, synced %d", w.Offset(), w.Synced())
 				}
 				if left := st.ReadFrom(t, m.CrashClone(nil), firstSegment); !c.syncFailed && !strings.HasPrefix(left, header+"acknowledged") {
-					t.Error("a power cut takes what was acknowledged")
+					t.Error("a power cut lost acknowledged data")
 				}
 			})
 		}
@@ -312,7 +312,7 @@ func TestSegmentCloseThatCannotTruncate(t *testing.T) {
 		t.Errorf("Close: %v, offset %d, synced %d", err, w.Offset(), w.Synced())
 	}
 	if !strings.HasPrefix(st.ReadFrom(t, m.CrashClone(nil), firstSegment), header+"acknowledged") {
-		t.Error("a power cut takes what was acknowledged")
+		t.Error("a power cut lost acknowledged data")
 	}
 }
 
@@ -345,7 +345,7 @@ func TestBatchThatFillsTheFile(t *testing.T) {
 		w := st.StartSegment(t, d, 10)
 		st.Must(t, w.Append(make([]byte, size-w.Offset())))
 		if info, err := mem.Stat(st.RootDir + "/" + st.InProgress(10)); err != nil || info.Size() != want {
-			t.Errorf("%v ahead: %+v, %v", ahead, info, err)
+			t.Errorf("preallocating %v ahead: Stat = %+v, %v", ahead, info, err)
 		}
 		st.Must(t, errors.Join(w.Close(), d.Close()))
 	}

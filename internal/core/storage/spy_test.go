@@ -146,7 +146,7 @@ func (d *spiedDir) wantErr(err, want error) {
 func (d *spiedDir) wantVerified(s storage.Segment, want bool) {
 	d.t.Helper()
 	if d.Verified(s) != want {
-		d.t.Errorf("%s is sound: %t", s.Name, !want)
+		d.t.Errorf("Verified(%s) = %t, want the opposite", s.Name, !want)
 	}
 }
 

@@ -119,7 +119,7 @@ func TestStartupStates(t *testing.T) {
 					t.Error(err)
 				}
 			}},
-		{name: "s18 with a finalized one that lost its end", disk: func(d *st.Disk) {
+		{name: "s18 with a truncated finalized segment", disk: func(d *st.Disk) {
 			d.Put("current/edits_0000000000000000001-0000000000000000003", st.SegmentFile(1, 2)).Put(st.InProgress(1), st.SegmentFile(1, 3))
 		}, check: func(t *testing.T, d *storage.Dir, _ *vfs.Mem) {
 			_, _, err := d.Find(1)
@@ -151,7 +151,7 @@ func TestStartupStates(t *testing.T) {
 				st.Must(t, d.DeletePaxos(16))
 				st.Must(t, d.SetPaxos(storage.PaxosRecord{Start: 16, End: 19, InProgress: true, AcceptedIn: 4}))
 				if !st.Exists(t, mem, st.CurrentDir+"/paxos/16") {
-					t.Error("no record")
+					t.Error("the recovery record was not written")
 				}
 			}},
 		{name: "s23 no epochs, no committed-txid",
@@ -227,7 +227,7 @@ func checkCorruptPromisedEpoch(words string) func(*testing.T, *storage.Dir, *vfs
 			t.Errorf("the bad file was overwritten with %q", now)
 		}
 		if e, err := d.WriterEpoch(); err != nil || e != 3 {
-			t.Errorf("writer %v %v", e, err)
+			t.Errorf("WriterEpoch = %v, %v; want 3", e, err)
 		}
 		// An operator repairs the file; the next call reads it.
 		st.WriteTo(t, mem, st.CurrentDir+"/last-promised-epoch", []byte("7\n"))
@@ -276,7 +276,7 @@ func TestOpenRejectsInconsistentStates(t *testing.T) {
 			after := st.Tree(t, mem, st.RootDir)
 			delete(after, "in_use.lock")
 			if len(after) != len(before) {
-				t.Errorf("Open changed what it refused: %v", st.Names(t, mem, st.RootDir))
+				t.Errorf("Open changed a directory that it rejected: %v", st.Names(t, mem, st.RootDir))
 			}
 		})
 	}
@@ -408,7 +408,7 @@ func TestNoticeEmptied(t *testing.T) {
 	want := func(what string, d *storage.Dir, noticed bool, state storage.State) {
 		t.Helper()
 		if d.NoticeEmptied() != noticed || d.State() != state {
-			t.Errorf("%s: want %t; the state is %v", what, noticed, d.State())
+			t.Errorf("%s: want NoticeEmptied = %t; the state is %v", what, noticed, d.State())
 		}
 	}
 	mem := st.Formatted(t).DurableCopy()
@@ -428,7 +428,7 @@ func TestNoticeEmptied(t *testing.T) {
 	d = st.MustOpen(t, mem)
 	st.Must(t, mem.RemoveAll(st.RootDir))
 	if want("the lock is gone too", d, true, storage.NotFormatted); !errors.Is(d.Problem(), storage.ErrLostLock) {
-		t.Errorf("the problem is %v", d.Problem())
+		t.Errorf("Problem = %v, want ErrLostLock", d.Problem())
 	}
 
 	mem = st.NewDisk(t).Mkdir("current").DurableCopy()
@@ -498,7 +498,7 @@ func TestOpenRemovesRewriteTempFile(t *testing.T) {
 func TestReopenOfHealthyJournalDoesNothing(t *testing.T) {
 	d := spyOnFormatted(t)
 	if d.Reopen(); len(d.ops) > 0 {
-		t.Errorf("it did %q", d.ops)
+		t.Errorf("Reopen performed %q, want no operations", d.ops)
 	}
 }
 

@@ -36,21 +36,22 @@ func TestOpenResolvesDuplicateSegments(t *testing.T) {
 		unreadable bool   // whether reads of in-progress segment 7 fail
 		want       string // the segments from 7 on, and the number of disputes
 	}{
-		"shorter, before the next": {change: func(d *st.Disk) {
+		"shorter, reaches the next segment": {change: func(d *st.Disk) {
 			d.Put(st.Finalized(7, 8), st.SegmentFile(7, 8)).Put(st.Finalized(9, 19), st.SegmentFile(9, 19))
 		}, want: "[7-8 9-19 20-22] 0"},
-		"shorter, and ended": {change: func(d *st.Disk) {
+		"shorter, with an end op": {change: func(d *st.Disk) {
 			d.Put(st.InProgress(7), ended+string(frame.Range(9, 9))).Put(st.Finalized(7, 8), ended)
 		}, want: "[7-8 20-22] 0"},
-		"shorter":     {change: func(d *st.Disk) { d.Put(st.Finalized(7, 8), st.SegmentFile(7, 8)) }, want: "[7 20-22] 0"},
-		"other edits": {change: func(d *st.Disk) { d.Put(st.Finalized(7, 8), other) }, want: "[7 7-8 20-22] 1"},
-		"other edits in both": {change: func(d *st.Disk) {
+		"shorter, end unproven": {change: func(d *st.Disk) { d.Put(st.Finalized(7, 8), st.SegmentFile(7, 8)) }, want: "[7 20-22] 0"},
+		"different edits":       {change: func(d *st.Disk) { d.Put(st.Finalized(7, 8), other) }, want: "[7 7-8 20-22] 1"},
+		"different edits in two segments": {change: func(d *st.Disk) {
 			d.Put(st.Finalized(7, 8), other).Put(st.Finalized(20, 22), st.SegmentFile(20, 21)+st.OtherEdit(22))
 		}, want: "[7 7-8 20 20-22] 2"},
-		"another first transaction, and no more": {change: func(d *st.Disk) {
+		"the only transaction differs": {change: func(d *st.Disk) {
 			d.Put(st.InProgress(7), st.SegmentFile(7, 6)+st.OtherEdit(7)).Put(st.Finalized(7, 9), st.SegmentFile(7, 9))
 		}, want: "[7-9 20-22] 0"},
-		"nothing can be read here": {change: func(d *st.Disk) { d.Put(st.Finalized(7, 9), st.SegmentFile(7, 9)) }, unreadable: true, want: "[7-9 20-22] 0"},
+		"unreadable local file": {change: func(d *st.Disk) { d.Put(st.Finalized(7, 9), st.SegmentFile(7, 9)) },
+			unreadable: true, want: "[7-9 20-22] 0"},
 	} {
 		files := st.Formatted(t).Put(st.InProgress(20), st.SegmentFile(20, 22)).Put(st.Finalized(20, 22), st.SegmentFile(20, 22))
 		c.change(files)
@@ -83,13 +84,13 @@ func TestRepairedSegmentSupersedesInProgress(t *testing.T) {
 	files.Put("current/"+storage.InProgressName(4), whole).Put(st.Finalized(4, 6), whole[:len(whole)-1])
 	d := st.MustOpen(t, mem)
 	if _, _, err := d.Find(4); err == nil {
-		t.Fatal("it is not known which of the two counts, and one was found")
+		t.Fatal("Find succeeded although two conflicting segments start at txid 4")
 	}
 	files.Put(st.Finalized(4, 6), whole)
 	_, err := d.Discard(7)
 	st.Must(t, err)
 	if s, ok, err := d.Find(4); err != nil || !ok || s.InProgress || d.Present(s) != nil {
-		t.Errorf("the repaired one: %v, %t, %v", s, ok, err)
+		t.Errorf("Find after the repair = %v, %t, %v; want the finalized segment", s, ok, err)
 	}
 }
 
@@ -101,8 +102,8 @@ func TestEndsSegment(t *testing.T) {
 		last []byte
 		want bool
 	}{
-		"an end": {frame.Encode(end, 5, nil), true}, "a start": {frame.Encode(start, 5, nil), false},
-		"the end of another txid": {frame.Encode(end, 4, nil), false},
+		"end op": {frame.Encode(end, 5, nil), true}, "start op": {frame.Encode(start, 5, nil), false},
+		"end op with the wrong txid": {frame.Encode(end, 4, nil), false},
 	} {
 		mem := st.NewDisk(t).Put("file", string(c.last)).DurableCopy()
 		file, err := mem.OpenFile(st.RootDir+"/file", os.O_RDONLY, 0)
@@ -123,7 +124,7 @@ func TestFailedSyncAfterSuperseding(t *testing.T) {
 	st.WriteTo(t, mem, st.CurrentDir+"/"+whole.Name, []byte(st.SegmentFile(7, 9)))
 	*failing = true
 	if aside, err := storage.AccessOf(d).Adopt([]storage.Segment{whole}); len(aside) != 1 || err == nil {
-		t.Fatalf("%v is set aside: %v", aside, err)
+		t.Fatalf("Adopt = %v, %v; want one segment set aside and an error", aside, err)
 	}
 	record := storage.PaxosRecord{Start: 10, End: 11, AcceptedIn: 1}
 	if d.SetPaxos(record) == nil {
@@ -148,7 +149,7 @@ func TestFailedSupersedingIsRepeated(t *testing.T) {
 		d.hook = nil
 		d.wantSegmentAt(7, fetched)
 		if d.wantVerified(st.OpenSegment, false); d.has("current/paxos/7") {
-			t.Errorf("%s: the record stays", op)
+			t.Errorf("%s: the recovery record was not removed", op)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestReadDiscarded(t *testing.T) {
 	}
 	for txid, want := range map[storage.TxID]bool{2: false, 3: true, 12: true, 13: false, 14: true} {
 		if _, found := storage.DiscardOf(runs, txid); found != want {
-			t.Errorf("txid %d: %t", txid, found)
+			t.Errorf("DiscardOf(%d): found = %t, want the opposite", txid, found)
 		}
 	}
 }

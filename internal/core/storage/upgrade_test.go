@@ -40,7 +40,7 @@ func TestUpgradeRollbackAndFinalize(t *testing.T) {
 	a, _ := mem.Stat(st.CurrentDir + "/" + segs[0])
 	b, _ := mem.Stat(st.RootDir + "/previous.tmp/" + segs[0])
 	if !mem.SameFile(a, b) {
-		t.Error("not hard links")
+		t.Error("the segment was not hard-linked")
 	}
 	st.WantError(t, dir.PreUpgrade(), javaerr.IllegalState,
 		"Previous.tmp directory must not exist for preupgrade.Consider restarting for recovery.")
@@ -65,7 +65,7 @@ func TestUpgradeRollbackAndFinalize(t *testing.T) {
 		st.WantPromised(t, x, 5)
 		st.WantCommitted(t, x, 8)
 		if e, err := x.WriterEpoch(); err != nil || e != 4 {
-			t.Errorf("writer %v %v", e, err)
+			t.Errorf("WriterEpoch = %v, %v; want 4", e, err)
 		}
 	}
 	if got := st.Names(t, mem, st.CurrentDir+"/paxos"); len(got) != 0 {
@@ -187,9 +187,9 @@ func TestUpgradeRefusals(t *testing.T) {
 			d.CopyDir("current", "previous").Put("previous/VERSION", strings.Replace(version(d), "CID-", "DIC-", 1))
 		}, st.Rollback, javaerr.InconsistentFSState,
 			"Directory " + st.RootDir + " is in an inconsistent state: cluster Id is incompatible with others."},
-		{"rollback to nothing", func(d *st.Disk) { d.Mkdir("previous") }, st.Rollback, javaerr.InconsistentFSState,
+		{"rollback to an empty previous", func(d *st.Disk) { d.Mkdir("previous") }, st.Rollback, javaerr.InconsistentFSState,
 			"Directory " + st.RootDir + " is in an inconsistent state: file VERSION has layoutVersion missing."},
-		{"can roll back to nothing", func(d *st.Disk) { d.Mkdir("previous") }, canRollBack, javaerr.InconsistentFSState,
+		{"canRollBack, empty previous", func(d *st.Disk) { d.Mkdir("previous") }, canRollBack, javaerr.InconsistentFSState,
 			"Directory " + st.RootDir + " is in an inconsistent state: file VERSION has layoutVersion missing."},
 		{"can roll back without VERSION", func(d *st.Disk) { d.Remove("current/VERSION") }, canRollBack,
 			javaerr.InconsistentFSState,
@@ -214,7 +214,7 @@ func TestUpgradeRefusals(t *testing.T) {
 				}
 			}
 			if len(after) != len(before) {
-				t.Errorf("%d entries, were %d", len(after), len(before))
+				t.Errorf("the directory has %d entries, want %d as before", len(after), len(before))
 			}
 		})
 	}
@@ -237,10 +237,10 @@ func TestPromiseSurvivesACrashInTheUpgrade(t *testing.T) {
 // a restart finds.
 func TestNewWriterAbandonsTheUpgrade(t *testing.T) {
 	for name, call := range map[string]func(d *storage.Dir) error{
-		"a promise":           func(d *storage.Dir) error { return d.SetPromisedEpoch(6) },
-		"the promise again":   func(d *storage.Dir) error { return d.SetPromisedEpoch(5) },
-		"a writer's epoch":    func(d *storage.Dir) error { return d.SetWriterEpoch(5) },
-		"as the caller wants": func(d *storage.Dir) error { _, err := d.AbandonUpgrade(); return err },
+		"a promise":         func(d *storage.Dir) error { return d.SetPromisedEpoch(6) },
+		"the promise again": func(d *storage.Dir) error { return d.SetPromisedEpoch(5) },
+		"a writer's epoch":  func(d *storage.Dir) error { return d.SetWriterEpoch(5) },
+		"AbandonUpgrade":    func(d *storage.Dir) error { _, err := d.AbandonUpgrade(); return err },
 	} {
 		t.Run(name, func(t *testing.T) {
 			mem := st.Formatted(t).DurableCopy()
@@ -320,7 +320,7 @@ func TestUpgradeCallsWithoutARoot(t *testing.T) {
 func TestUpgradeStepsReportEachFailure(t *testing.T) {
 	spiedCall{run: (*spiedDir).PreUpgrade, after: func(d *spiedDir, failed string, _ error) {
 		if d.added.spared {
-			t.Errorf("%s has failed, and files were given up although the disk has space", failed)
+			t.Errorf("%s failed, and files were deleted to free space although the disk is not full", failed)
 		}
 	}}.failEach(t)
 	upgrade := func(d *spiedDir) error { return d.Upgrade(st.UpgradedInfo) }

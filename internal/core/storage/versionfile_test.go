@@ -69,7 +69,7 @@ func TestReadVersionErrors(t *testing.T) {
 		}
 	}
 	if info, err := readVersion(fsWithVersion(good), "/r", "/r/current"); err != nil || info.NamespaceID != 5 {
-		t.Errorf("the good one: %v %v", info, err)
+		t.Errorf("reading a valid VERSION: %v, %v", info, err)
 	}
 	// Fields after a long comment are still read. A file over the size limit is rejected rather than partly parsed.
 	for size, served := range map[int]bool{versionLimit - len(good) - 2: true, versionLimit - len(good) - 1: false} {
@@ -94,7 +94,7 @@ func FuzzVersion(f *testing.F) {
 		}
 		again, err := readVersion(fsWithVersion(string(FormatVersion(info, time.Unix(0, 0)))), "/r", "/r/current")
 		if err != nil || again != info {
-			t.Fatalf("read %+v, wrote, read %+v %v", info, again, err)
+			t.Fatalf("a round trip changed %+v to %+v, %v", info, again, err)
 		}
 	})
 }

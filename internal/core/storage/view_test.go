@@ -39,6 +39,6 @@ func TestReadersNeedNoVersion(t *testing.T) {
 
 func TestFileThatIsGoneDoesNotLookEmpty(t *testing.T) {
 	if storage.ViewOf(st.NewDisk(t).Mem, st.RootDir).LooksEmpty(st.OpenSegment) {
-		t.Error("it looks empty")
+		t.Error("LooksEmpty = true for a missing file")
 	}
 }

@@ -13,19 +13,19 @@ import (
 func TestVoteSurvivesPowerCut(t *testing.T) {
 	withheld, votes := storage.Vote{Withheld: true}, storage.Vote{}
 	want := map[string]storage.Vote{
-		"a promise of the wiped": withheld, "a writer comes to the wiped": votes,
+		"promise on a wiped node": withheld, "new writer on a wiped node": votes,
 		"GrantVote": votes, "GrantVote after a promise": votes, "GrantVote by hand": {Granted: "root: a new cluster"},
-		"GrantVote by hand after a promise": {Granted: "root"}, "Format of the wiped": votes, "Upgrade of the wiped": withheld,
+		"GrantVote by hand after a promise": {Granted: "root"}, "Format of a wiped node": votes, "Upgrade of a wiped node": withheld,
 	}
 	for _, s := range st.VoteScenarios() {
 		t.Run(s.Name, func(t *testing.T) {
 			expected, listed := want[s.Name]
 			if !listed {
-				t.Fatal("nothing is expected of this scenario")
+				t.Fatal("this scenario has no expected vote")
 			}
 			mem, d, run := st.CoreRig.SetUp(t, s, false, nil)
 			st.Must(t, run())
-			st.WantVote(t, "at once", d, expected)
+			st.WantVote(t, "before a power cut", d, expected)
 			st.WantVote(t, "after a power cut", st.MustOpen(t, mem.CrashClone(nil)), expected)
 		})
 	}
@@ -51,7 +51,7 @@ func TestVoteAfterJavaServed(t *testing.T) {
 	st.WriteTo(t, mem, st.CurrentDir+"/last-promised-epoch", []byte("8\n"))
 	st.WantVote(t, "after Java's writer", st.MustOpen(t, mem), storage.Vote{})
 	if _, err := mem.Stat(st.RootDir + "/gojn.vote"); err == nil {
-		t.Error("the mark stayed")
+		t.Error("gojn.vote was not removed")
 	}
 }
 
@@ -185,7 +185,7 @@ func TestOldGrantDoesNotCount(t *testing.T) {
 	st.WantRootEntries(t, d.disk.Mem, "current", "in_use.lock")
 	d.ops = nil
 	if d.NoticeVote(); len(d.ops) > 0 {
-		t.Errorf("it did %q", d.ops)
+		t.Errorf("NoticeVote performed %q, want no operations", d.ops)
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 func WantAbstains(t *testing.T, j Journal, trust journal.Trust) *Writer {
 	t.Helper()
 	if last, ok, err := j.NewEpoch(Info, 2, "10.0.0.1"); err != nil || !ok || last != 4 {
-		t.Errorf("newEpoch answers segment %d, %t, %v; want 4, which was written here", last, ok, err)
+		t.Errorf("newEpoch returned segment %d, %t, %v; want 4, which this node wrote", last, ok, err)
 	}
 	w := &Writer{Epoch: 2}
 	for range 2 {
@@ -29,18 +29,18 @@ func WantAbstains(t *testing.T, j Journal, trust journal.Trust) *Writer {
 		t.Errorf("bad segments %+v, want 4, which is %s", bad, trust)
 	}
 	if err := j.StartLogSegment(w.Info(), 4, Layout); err == nil {
-		t.Error("started over")
+		t.Error("startLogSegment overwrote the untrusted segment")
 	}
 	for end := storage.TxID(4); end < 8; end++ {
 		if err := j.FinalizeLogSegment(w.Info(), 4, end); err == nil {
-			t.Errorf("finalized at txid %d", end)
+			t.Errorf("the untrusted segment was finalized at txid %d", end)
 		}
 	}
 	if m, err := j.EditLogManifest(4, true); err != nil || len(m.Logs) > 0 {
-		t.Errorf("the manifest is %v, %v", m, err)
+		t.Errorf("manifest = %v, %v; want no segments", m, err)
 	}
 	if _, err := ReadSegment(t, j, 4); err == nil {
-		t.Error("sent to a reader")
+		t.Error("the untrusted segment was served to a reader")
 	}
 	return w
 }
@@ -51,7 +51,7 @@ func WantPrepared(t *testing.T, j Journal, w *Writer, want journal.SegmentState)
 	t.Helper()
 	answer, err := j.PrepareRecovery(w.Info(), 4)
 	if err != nil || answer.Segment == nil || *answer.Segment != want {
-		t.Fatalf("prepareRecovery answers %v, %v, want %v", answer.Segment, err, want)
+		t.Fatalf("prepareRecovery = %v, %v; want %v", answer.Segment, err, want)
 	}
 	if scan, err := ReadSegment(t, j, 4); err != nil || scan.End != want.End {
 		t.Errorf("readers get up to %d, %v, want %v", scan.End, err, want)
@@ -63,7 +63,7 @@ func WantPrepared(t *testing.T, j Journal, w *Writer, want journal.SegmentState)
 		t.Errorf("the manifest is %s, want %v", m, want)
 	}
 	if bad := j.Snapshot().Bad; len(bad) > 0 {
-		t.Errorf("bad segments %+v", bad)
+		t.Errorf("bad segments = %+v, want none", bad)
 	}
 }
 
@@ -71,7 +71,7 @@ func WantPrepared(t *testing.T, j Journal, w *Writer, want journal.SegmentState)
 func WantBad(t *testing.T, j Journal, name string, trust journal.Trust) {
 	t.Helper()
 	if bad := j.Snapshot().Bad; len(bad) != 1 || CurrentDir+bad[0].Name != name || bad[0].Trust != trust {
-		t.Fatalf("bad are %+v, want %s %s", bad, name, trust)
+		t.Fatalf("bad segments = %+v, want %s %s", bad, name, trust)
 	}
 }
 
@@ -80,11 +80,11 @@ func WantEdits(t *testing.T, j Journal, since storage.TxID, most int32, last sto
 	t.Helper()
 	e, err := j.JournaledEdits(since, most)
 	if err != nil {
-		t.Errorf("%d, at most %d: %v", since, most, err)
+		t.Errorf("JournaledEdits(%d, %d): %v", since, most, err)
 		return
 	}
 	if want := SegmentFile(since, last); !bytes.Equal(bytes.Join(e.Parts, nil), want) || e.Count != int64(last-since)+1 {
-		t.Errorf("%d, at most %d: %d transactions, want up to %d", since, most, e.Count, last)
+		t.Errorf("JournaledEdits(%d, %d) returned %d transactions, want those up to txid %d", since, most, e.Count, last)
 	}
 }
 
@@ -107,7 +107,7 @@ func CheckAgainstDisk(t *testing.T, what string, j Journal, mem *vfs.Mem, open O
 		shown = append(shown, seg.Name)
 	}
 	if slices.Sort(shown); s.Formatted() && !slices.Equal(onDisk, shown) {
-		t.Errorf("%sthe journal shows %v, on disk are %v", what, shown, onDisk)
+		t.Errorf("%sthe journal lists %v, but the disk has %v", what, shown, onDisk)
 	}
 	CheckReadable(t, what, j)
 }
@@ -125,7 +125,7 @@ func CheckReadable(t *testing.T, what string, j Journal) {
 		}
 		scan, err := ReadSegment(t, j, log.First)
 		if err != nil || !scan.HasTxns() || scan.End < log.Last {
-			t.Errorf("%sthe manifest promises %s, the file has %d-%d, %v", what, log, scan.First, scan.End, err)
+			t.Errorf("%sthe manifest lists %s, but the file has txids %d-%d, %v", what, log, scan.First, scan.End, err)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func WantWithheld(t testing.TB, j Journal, want bool) {
 		t.Fatalf("newEpoch: %v", err)
 	}
 	if after := j.Snapshot().Promised; after != before {
-		t.Fatalf("the refused newEpoch left the promise %d", after)
+		t.Fatalf("the refused newEpoch changed the promised epoch to %d", after)
 	}
 }
 
@@ -155,8 +155,8 @@ func WantNoEdits(t *testing.T, j Journal, since storage.TxID, class javaerr.Clas
 	t.Helper()
 	e, err := j.JournaledEdits(since, 100)
 	if err == nil {
-		t.Errorf("%d: %d transactions, want %s: ..%s..", since, e.Count, class, part)
+		t.Errorf("JournaledEdits(%d) returned %d transactions, want %s: ..%s..", since, e.Count, class, part)
 	} else if javaerr.ClassOf(err) != class || !strings.Contains(err.Error(), part) {
-		t.Errorf("%d: got %s: %v, want %s: ..%s..", since, javaerr.ClassOf(err), err, class, part)
+		t.Errorf("JournaledEdits(%d): got %s: %v, want %s: ..%s..", since, javaerr.ClassOf(err), err, class, part)
 	}
 }

@@ -155,7 +155,7 @@ func failCall(t *testing.T, open Opener, prepare, call journalCall, n int, fault
 	}
 	what := failed.Kind + " " + path.Base(failed.Path) + ": "
 	if err != nil && !errors.Is(err, ErrDisk) && !strings.Contains(err.Error(), ErrDisk.Error()) {
-		t.Errorf("%sthe answer does not name the fault: %v", what, err)
+		t.Errorf("%sthe error does not mention the injected fault: %v", what, err)
 	}
 	if !j.Snapshot().Formatted() { // Retrying the call completes the interrupted change.
 		w.Serial += 100
@@ -170,13 +170,13 @@ func failCall(t *testing.T, open Opener, prepare, call journalCall, n int, fault
 			promised = max(promised, j.Snapshot().Promised)
 		}
 		if s := open(t, mem.CrashClone(nil), NoFetch).Snapshot(); s.Promised < promised {
-			t.Errorf("%safter a power cut epoch %d is promised, it was %d", what, s.Promised, promised)
+			t.Errorf("%sa power cut lowered the promised epoch to %d from %d", what, s.Promised, promised)
 		}
 	}
 	w = NewWriter(t, j, 50)
 	if err := errors.Join(j.StartLogSegment(w.Info(), 100, Layout), j.Write(w.Info(), Writes(100, 100, 102)),
 		j.FinalizeLogSegment(w.Info(), 100, 102)); err != nil {
-		t.Errorf("%sthe next writer: %v", what, err)
+		t.Errorf("%sthe next writer failed: %v", what, err)
 	}
 	Must(t, j.Close())
 	return true

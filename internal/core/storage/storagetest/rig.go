@@ -231,7 +231,7 @@ func (r Rig[D]) checkFailed(
 	}
 	if err == nil {
 		if durable := r.ViewOnDisk(t, what, mem.CrashClone(nil), s.WithCommitted); durable != new {
-			t.Fatalf("%s, the call did not, and after a power cut there is\n%+v\nnot\n%+v", what, durable, new)
+			t.Fatalf("%s but the call succeeded, and a power cut leaves\n%+v\nwant\n%+v", what, durable, new)
 		}
 		return
 	}
@@ -255,7 +255,7 @@ func (r Rig[D]) checkFailed(
 			t.Fatalf("%s: %v: memory\n%+v\ndisk\n%+v", what, err, v, disk)
 		}
 	} else if d.State() == storage.Normal {
-		t.Fatalf("%s: served with the problem %v", what, d.Problem())
+		t.Fatalf("%s: the state is Normal despite the problem %v", what, d.Problem())
 	}
 	if !s.Retryable || errors.Is(err, storage.ErrSyncFailed) {
 		return
@@ -278,8 +278,8 @@ func (r Rig[D]) checkCanStartSegment(t *testing.T, opened D, fail int) {
 	}
 	w, err := d.StartSegment(100, -67)
 	if err != nil {
-		t.Fatalf("operation %d failed, and later: %v", fail, err)
+		t.Fatalf("operation %d failed, and so did a later call: %v", fail, err)
 	}
 	Must(t, w.Abort())
-	r.WantReserve(t, fmt.Sprintf("operation %d failed, and later", fail), opened)
+	r.WantReserve(t, fmt.Sprintf("after recovering from failed operation %d", fail), opened)
 }

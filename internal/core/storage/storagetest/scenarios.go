@@ -63,7 +63,7 @@ func coreScenarios() []Scenario[*storage.Dir] {
 		{Name: "SetPromisedEpoch", Retryable: true, Run: func(d *storage.Dir) error { return d.SetPromisedEpoch(6) }},
 		{Name: "SetWriterEpoch", Retryable: true, Run: func(d *storage.Dir) error { return d.SetWriterEpoch(5) }},
 		{Name: "SetPaxos", Retryable: true, Run: func(d *storage.Dir) error { return d.SetPaxos(AcceptedRecord) }},
-		{Name: "SetPaxos over another", Retryable: true, Before: setPromisedRecord, Run: func(d *storage.Dir) error {
+		{Name: "SetPaxos over a record", Retryable: true, Before: setPromisedRecord, Run: func(d *storage.Dir) error {
 			return d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 6})
 		}},
 		{Name: "DeletePaxos", Retryable: true, Before: setRecord, Run: func(d *storage.Dir) error { return d.DeletePaxos(7) }},
@@ -116,7 +116,7 @@ func coreScenarios() []Scenario[*storage.Dir] {
 		{Name: "CompleteAccept", Retryable: true, MayLagDisk: true,
 			Before: func(t *testing.T, mem *vfs.Mem, d *storage.Dir) { download(t, mem, d); setRecord(t, mem, d) },
 			Run:    func(d *storage.Dir) error { _, err := d.CompleteAccept(AcceptedRecord); return err }},
-		{Name: "a whole accept", MayLagDisk: true, Run: func(d *storage.Dir) error {
+		{Name: "complete acceptRecovery", MayLagDisk: true, Run: func(d *storage.Dir) error {
 			w, err := d.CreateDownload(7, 5)
 			if err != nil {
 				return err
@@ -137,9 +137,9 @@ func coreScenarios() []Scenario[*storage.Dir] {
 		}, Retryable: true},
 		{Name: "Format", Run: func(d *storage.Dir) error { return d.Format(FixtureInfo, true) },
 			WithCommitted: true, Retryable: true},
-		{Name: "Format beside previous", Before: upgrade, Run: func(d *storage.Dir) error { return d.Format(other, true) },
+		{Name: "Format with previous", Before: upgrade, Run: func(d *storage.Dir) error { return d.Format(other, true) },
 			WithCommitted: true, Retryable: true},
-		{Name: "Format beside previous.tmp", Before: preUpgrade,
+		{Name: "Format with previous.tmp", Before: preUpgrade,
 			Run: func(d *storage.Dir) error { return d.Format(other, true) }, WithCommitted: true, MayLagDisk: true},
 		{Name: "Format of an empty journal", Before: func(t *testing.T, _ *vfs.Mem, d *storage.Dir) { Must(t, d.Format(other, true)) },
 			Run: func(d *storage.Dir) error { return d.Format(FixtureInfo, true) }, WithCommitted: true, Retryable: true},
@@ -161,19 +161,19 @@ func VoteScenarios() []Scenario[*storage.Dir] {
 		return func(d *storage.Dir) error { return d.GrantVote(note) }
 	}
 	return []Scenario[*storage.Dir]{
-		{Name: "a promise of the wiped", Before: Wiped, Run: setPromise, Retryable: true, MayLagDisk: true},
-		{Name: "a writer comes to the wiped", Before: WipeAndPromise, Run: setWriter, Retryable: true, MayLagDisk: true},
+		{Name: "promise on a wiped node", Before: Wiped, Run: setPromise, Retryable: true, MayLagDisk: true},
+		{Name: "new writer on a wiped node", Before: WipeAndPromise, Run: setWriter, Retryable: true, MayLagDisk: true},
 		{Name: "GrantVote", Before: Wiped, Run: grant(""), Retryable: true, MayLagDisk: true},
 		{Name: "GrantVote after a promise", Before: WipeAndPromise, Run: grant(""), Retryable: true, MayLagDisk: true},
 		{Name: "GrantVote by hand", Before: Wiped, Run: grant("root: a new cluster"), Retryable: true, MayLagDisk: true,
 			AllowsIntermediate: func(old, new, v View) bool { return v.Vote == old.Vote && v.Promised == new.Promised }},
 		{Name: "GrantVote by hand after a promise", Before: WipeAndPromise, Run: grant("root"), Retryable: true, MayLagDisk: true},
-		{Name: "Format of the wiped", Before: WipeAndPromise, Run: func(d *storage.Dir) error { return d.Format(UpgradedInfo, true) },
+		{Name: "Format of a wiped node", Before: WipeAndPromise, Run: func(d *storage.Dir) error { return d.Format(UpgradedInfo, true) },
 			WithCommitted: true, Retryable: true, MayLagDisk: true, AllowsIntermediate: func(_, new, v View) bool {
 				v.Vote.Withheld = false // The marker that withholds the vote is removed last.
 				return v == new
 			}},
-		{Name: "Upgrade of the wiped", Before: func(t *testing.T, mem *vfs.Mem, d *storage.Dir) {
+		{Name: "Upgrade of a wiped node", Before: func(t *testing.T, mem *vfs.Mem, d *storage.Dir) {
 			Wiped(t, mem, d)
 			Must(t, d.PreUpgrade())
 		}, Run: func(d *storage.Dir) error { return d.Upgrade(UpgradedInfo) }, WithCommitted: true, MayLagDisk: true},

@@ -64,10 +64,10 @@ func (r Rig[D]) WhilePurging(t *testing.T, do func(*testing.T, D, *Disk), want, 
 	p, err := d.BeginPurge(7, storage.InvalidTxID)
 	Must(t, err)
 	if got := SegmentNames(d); !slices.Equal(got, []string{OpenSegment.Name}) {
-		t.Errorf("at once the index has %v", got)
+		t.Errorf("right after the purge began, the index has %v; want only the open segment", got)
 	}
 	if !Exists(t, mem, RootDir+"/"+Finalized(1, 3)) {
-		t.Error("a file is removed already")
+		t.Error("a purged file was removed too early")
 	}
 	do(t, opened, DiskOn(t, mem))
 	p.RemoveFiles()

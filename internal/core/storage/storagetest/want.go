@@ -34,7 +34,7 @@ func WantSet(t *testing.T, what string, got, want []string) {
 func WantPromised(t *testing.T, d *storage.Dir, want storage.Epoch) {
 	t.Helper()
 	if e, err := d.PromisedEpoch(); err != nil || e != want {
-		t.Errorf("promised %v %v, want %v", e, err, want)
+		t.Errorf("PromisedEpoch = %v, %v; want %v", e, err, want)
 	}
 }
 
@@ -43,7 +43,7 @@ func WantCommitted(t *testing.T, d *storage.Dir, want storage.TxID) {
 	t.Helper()
 	got, known, err := d.Committed()
 	if err != nil || known != (want != storage.InvalidTxID) || known && got != want {
-		t.Errorf("committed %v %v %v, want %v", got, known, err, want)
+		t.Errorf("Committed = %v, %v, %v; want %v", got, known, err, want)
 	}
 }
 
@@ -82,7 +82,7 @@ func WantEmptyJournal(t *testing.T, d *storage.Dir, info storage.StorageInfo) {
 	WantPromised(t, d, 0)
 	WantCommitted(t, d, storage.InvalidTxID)
 	if e, err := d.WriterEpoch(); err != nil || e != 0 {
-		t.Errorf("writer %v %v", e, err)
+		t.Errorf("WriterEpoch = %v, %v; want 0", e, err)
 	}
 }
 
