@@ -144,7 +144,7 @@ func TestPage(t *testing.T) {
 	for name, want := range map[string][]string{
 		"healthy": {"Takes part in the quorum", "The active NameNode's segment 4812332 is open here", "71 GiB", "4812790", "10.20.0.11",
 			"712 finalized; in progress from 4812332.", "Highest: 240 ms at 20:28", "jn2.example.com:8485", "up to date"},
-		"degraded": {"Does not take part in the quorum", "The active NameNode sends heartbeats", "Degraded: disk space, damaged segment", "3.0 MiB", "The disk is full", "at offset 4711",
+		"degraded": {"Does not take part in the quorum", "The active NameNode sends heartbeats", "Degraded: low disk space, damaged segment", "3.0 MiB", "The disk is full", "at offset 4711",
 			"missing 4500001–4520000, 4802001–4803318; damaged 4801100–4801822", "2 segments to be fetched", "1318 ahead", "connection refused", "others may read"},
 		"unformatted": {"Ready for a NameNode", "No NameNode is writing: 3 of 3 nodes", "It is not formatted here"},
 		"none":        {"No journals yet", "This node has no journals, and no NameNode has written to it"},

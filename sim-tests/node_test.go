@@ -246,11 +246,11 @@ func attributes(r slog.Record) (text string) {
 // repairPaths lists the ways in which a node repairs itself, each with the log message that identifies it.
 var repairPaths = []struct{ name, message, detail string }{
 	{"holes filled from other nodes", "a damaged segment was repaired", "peers=10."},
-	{"a decided copy replaces one in progress", "the end of a damaged segment was cut off", "has decided on"},
+	{"a decided copy replaces one in progress", "the end of a damaged segment was cut off", "finalized or recovered"},
 	{"cut for a later writer", "the end of a damaged segment was cut off", "from a later NameNode"},
 	{"torn batch cut", "the end of a damaged segment was cut off", "partly written on every node"},
 	{"repair fails, and is tried again", "a damaged segment cannot be repaired", ""},
-	{"holes of a recovery's download filled", "cannot download the segment of a recovery", "come from other copies"},
+	{"holes of a recovery's download filled", "cannot download the segment of a recovery", "taken from other copies"},
 	{"a recovery's download from another source", "cannot download the segment of a recovery", "error=Image transfer"},
 	{"a recovery's download", "accepted recovery", "downloaded=true"},
 	{"segment trusted again", "log segment is complete again", ""},
@@ -259,7 +259,7 @@ var repairPaths = []struct{ name, message, detail string }{
 	{"stale segment set aside", "log segment set aside", ".stale"},
 	{"empty segment set aside", "log segment set aside", ".empty"},
 	{"half an upgrade undone", "an unfinished upgrade was undone", ""},
-	{"formatted after another node", "the journal is formatted after another node", ""},
+	{"formatted after another node", "the journal was formatted with another node's storage info", ""},
 	{"vote given back", "the journal votes again", ""},
 	{"promise learned from other nodes", "promised epoch raised", "other JournalNodes"},
 	{"full disk has room again", "enough disk space again", ""},

@@ -57,7 +57,7 @@ func TestSync_GojnFromJava(t *testing.T) {
 			}
 		}
 		s.SameEdits(filled, s.Nodes[1], behind)
-		if !harness.IsControlRun() && !strings.Contains(logBeforeKill+behind.FullLog(), "another node's copy of a segment is bad") {
+		if !harness.IsControlRun() && !strings.Contains(logBeforeKill+behind.FullLog(), "another node's copy of a segment is corrupt") {
 			t.Error("no bad copy was met")
 		}
 	})

@@ -105,14 +105,14 @@ func TestHealthReportsNotWritingAfterRestart(t *testing.T) {
 		t.Error(reason)
 	}
 	before.shutdown()
-	if len(before.log.Matching("the journal receives edits", "jid=ns1", "first=1")) != 1 || len(before.log.Matching("the journal receives no edits until", "the node stops")) != 1 {
+	if len(before.log.Matching("the journal receives edits", "jid=ns1", "first=1")) != 1 || len(before.log.Matching("the journal receives no edits until", "the node is stopping")) != 1 {
 		t.Errorf("log:\n%s", before.log.Text())
 	}
 
 	n := startNodeOn(t, vfs.OS(), keys)
 	<-n.opener.done
 	j := getJournalHealth(t, n.webURL)
-	if j.Status != "ok" || j.Writing || j.WritingSegment != nil || !strings.Contains(j.NotWriting, "the next roll does") {
+	if j.Status != "ok" || j.Writing || j.WritingSegment != nil || !strings.Contains(j.NotWriting, "waiting for the next roll") {
 		t.Errorf("after the restart: %+v", j)
 	}
 	nodetest.Poll(t, "the reason why it is not in the quorum", func() bool {
@@ -199,7 +199,7 @@ func TestHealthReportsFailedSegmentCreation(t *testing.T) {
 			t.Fatal("a segment that cannot be made was started")
 		}
 	}
-	wantHealth(t, n.webURL, "refused", "degraded", "startLogSegment of 127.0.0.1 was refused")
+	wantHealth(t, n.webURL, "refused", "degraded", "startLogSegment call from 127.0.0.1 was refused")
 	if yes, reason := getInQuorum(t, n.webURL); yes || !strings.Contains(reason, "permission denied") {
 		t.Error(reason)
 	}
@@ -221,7 +221,7 @@ func TestHealthReportsMovedEditsDir(t *testing.T) {
 	if err := c.Finalize(1, 3); err == nil {
 		t.Fatal("a segment that is gone was finalized")
 	}
-	wantHealth(t, n.webURL, "not finalized", "degraded", "finalizeLogSegment of 127.0.0.1 was refused")
+	wantHealth(t, n.webURL, "not finalized", "degraded", "finalizeLogSegment call from 127.0.0.1 was refused")
 	if err := c.StartSegment(4); err == nil {
 		t.Fatal("a segment was started in a directory that is gone")
 	}

@@ -43,7 +43,7 @@ func TestHealthReportsFullDiskWhileIdle(t *testing.T) {
 	mem := vfs.NewMem()
 	n := startNodeOn(t, mem, nodetest.Loopback("/data"))
 	c := writeSegments(t, n)
-	for words, space := range map[string][2]int64{"too little is free": {1 << 20, 1000}, "no inode is free": {1 << 30, 1}} {
+	for words, space := range map[string][2]int64{"not enough free space": {1 << 20, 1000}, "no inode is free": {1 << 30, 1}} {
 		mem.SetSpace(space[0], space[1], syscall.ENOSPC)
 		n.awaitProblem(t, "the disk is full", words)
 		if yes, reason := getInQuorum(t, n.webURL); yes || !strings.Contains(reason, words) {
@@ -57,7 +57,7 @@ func TestHealthReportsFullDiskWhileIdle(t *testing.T) {
 	if c.StartSegment(32) == nil && c.StartSegment(33) == nil { // the first segment's file may be preallocated
 		t.Fatal("a segment was started")
 	}
-	n.awaitProblem(t, "startLogSegment was refused")
+	n.awaitProblem(t, "startLogSegment call was refused")
 	mem.SetSpace(1<<30, 1000, syscall.ENOSPC)
 	n.awaitProblem(t)
 }
@@ -69,11 +69,11 @@ func TestHealthReportsExternallyChangedFiles(t *testing.T) {
 	writeSegments(t, n)
 	open := storage.InProgressName(31)
 	for _, c := range []struct{ name, content, words string }{
-		{open, "-", open + ": its file was removed"},
+		{open, "-", open + ": the segment file was removed"},
 		{open, "another", "replaced"},
 		{"VERSION", "", "is empty"},
-		{"last-promised-epoch", "-", "last-promised-epoch is gone; " + fault.StopSafely + " and run 'journalnode fsck --repair "},
-		{"last-promised-epoch", "1001\n", "has 1001"},
+		{"last-promised-epoch", "-", "last-promised-epoch is missing; " + fault.StopSafely + " and run 'journalnode fsck --repair "},
+		{"last-promised-epoch", "1001\n", "contains epoch 1001"},
 		{"last-writer-epoch", "", "last-writer-epoch is empty"},
 	} {
 		path, away := filepath.Join(n.currentDir(), c.name), filepath.Join(n.currentDir(), "..", "away")
@@ -118,7 +118,7 @@ func TestHealthReportsDeletedFinalizedSegments(t *testing.T) {
 	n.awaitProblem(t)
 	remove(21)
 	remove(11)
-	n.awaitProblem(t, "its file was removed", "1 more")
+	n.awaitProblem(t, "the segment file was removed", "also missing: 1")
 	c.Must(c.Purge(31))
 	n.awaitProblem(t)
 }
@@ -145,7 +145,7 @@ func TestHealthReportsReadOnlyDisk(t *testing.T) {
 	if c.Finalize(31, 31) == nil {
 		t.Fatal("a segment was finalized")
 	}
-	n.awaitProblem(t, "finalizeLogSegment of 127.0.0.1 was refused")
+	n.awaitProblem(t, "finalizeLogSegment call from 127.0.0.1 was refused")
 	readOnly.Store(false)
 	n.awaitProblem(t)
 }

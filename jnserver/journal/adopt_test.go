@@ -143,7 +143,7 @@ func TestCopiedEpochsWithRejectedFileBlockVote(t *testing.T) {
 			step(n)
 		}
 		end, err := endOfRecovery(n.j, 7)
-		if end != tt.end || tt.end == 0 && (err == nil || !strings.Contains(err.Error(), "its epochs were put in beside "+finalPath(10, 30))) {
+		if end != tt.end || tt.end == 0 && (err == nil || !strings.Contains(err.Error(), "the epoch files were copied in by hand together with "+finalPath(10, 30))) {
 			t.Errorf("%s: it has the edits up to txid %d, %v", name, end, err)
 		}
 	}

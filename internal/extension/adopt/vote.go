@@ -72,7 +72,8 @@ func (g *Guard) Objection() error {
 			return fault.EpochAddedManually.Errorf("%s was put in over the node's own epoch %d",
 				d.SegmentPath(storage.WriterName), g.refused.writer).WithRemedy(d.Root())
 		}
-		f := fault.FileRejected.Errorf("its epochs were put in beside %s, which is not used", d.SegmentPath(g.refused.name))
+		f := fault.FileRejected.Errorf("the epoch files were copied in by hand together with %s, which the node has rejected",
+			d.SegmentPath(g.refused.name))
 		f.File = strings.TrimSuffix(g.refused.name, storage.SuffixRejected)
 		return f.WithRemedy(d.Root())
 	}

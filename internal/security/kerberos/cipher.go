@@ -83,7 +83,7 @@ func (d *messageCipher) appendSealed(b []byte, parts ...[]byte) []byte {
 	return append(encrypt(d.block, b, start), sum...)
 }
 
-var errDecrypt = errors.New("the message cannot be decrypted: it was changed on its way, or the key is another one")
+var errDecrypt = errors.New("the message cannot be decrypted: it was modified in transit, or encrypted with a different key")
 
 // open decrypts b in place, verifies its HMAC and returns the plaintext.
 func (d *messageCipher) open(b []byte) ([]byte, error) {
