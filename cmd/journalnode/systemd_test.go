@@ -39,7 +39,7 @@ func TestNotifiesSystemd(t *testing.T) {
 		m.ReadUntil("WATCHDOG=1")
 	}
 	nodetest.Must(t, nodetest.Dial(t, p.rpc, "ns2\nMAINPID=1").Format())
-	news := strings.NewReplacer("READY=1\n", "", "1 journal: ns1", "2 journals: ns1, ns2 MAINPID=1", "segment: ns1", "segment: ns1, ns2 MAINPID=1").Replace(status)
+	news := strings.NewReplacer("READY=1\n", "", "1 journal: ns1", "2 journals: ns1, ns2 MAINPID=1", "edits: ns1", "edits: ns1, ns2 MAINPID=1").Replace(status)
 	for _, message := range m.ReadUntil(news) {
 		if strings.Contains(message, "\nMAINPID") {
 			t.Errorf("a stranger's words: %q", message)
