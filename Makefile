@@ -193,9 +193,10 @@ tidy-check: ### fail if go.mod is not tidy
 hadoop-tools:
 	@./scripts/hadoop-tools.sh
 
+# The slowest topics start first.
 compat: hadoop-tools build ## test failovers on 2.7.7 and 3.4.2, and compare gojn with the Java JournalNode (6 min)
 	COMPAT=required GOJN_JOURNALNODE="$${GOJN_JOURNALNODE:-$(CURDIR)/$(BIN)}" \
-	  $(TEST) -count 1 -p 4 -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
+	  $(TEST) -count 1 -p 4 -parallel $(SIDE_BY_SIDE) ./compat-tests/{failover,status,earlier,judge,migration,security,...} | $(REPORT)
 
 kill-long: hadoop-tools build ### kill nodes under each release's QJM client until a failure or Ctrl-C (SEED=n sets the first seed)
 	@go test -c -o bin/kill-tests ./compat-tests/recovery

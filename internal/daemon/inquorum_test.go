@@ -46,7 +46,7 @@ func TestInQuorum_UnformattedSecondJournal(t *testing.T) {
 	}
 	nodetest.Poll(t, "that the first node is out of ns2", func() bool {
 		yes, reason := getInQuorum(t, q.nodes[0].webURL)
-		return !yes && strings.HasPrefix(reason, "ns2: getJournalState")
+		return !yes && strings.HasPrefix(reason, "ns2: the getJournalState call")
 	})
 }
 
