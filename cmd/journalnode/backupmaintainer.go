@@ -95,7 +95,7 @@ func (m *backupMaintainer) prune(journal string) (notes []string, err error) {
 	defer target.Close()
 	pruned, err := target.Prune(m.ctx, journal, m.retention, time.Now())
 	for _, problem := range pruned.Problems {
-		notes = append(notes, "--keep has found corruption: "+problem)
+		notes = append(notes, "--keep has found corruption in the backup: "+problem)
 	}
 	if pruned.Entries > 0 {
 		notes = append(notes, fmt.Sprintf("removed %d entries; the backup now begins at txid %d", pruned.Entries, pruned.Image))

@@ -58,7 +58,7 @@ func benchDir(t *tool) (string, error) {
 	}
 	dir, ok := s.StartupDir()
 	if !ok && len(s.EditsDirByNameservice) > 0 {
-		return "", errors.New("each nameservice has its own edits directory: specify one")
+		return "", errors.New("each nameservice has its own edits directory: specify the directory to measure")
 	}
 	return filepath.Abs(cmp.Or(dir, s.EditsDir))
 }

@@ -154,9 +154,9 @@ func addFilters(t *tool, f *edits.Filter) error {
 func noteUnmatched(t *tool, paths []editops.Subtree) {
 	for _, p := range paths {
 		if p.LooksLikePattern() {
-			t.notef("note: --path %s: nothing of that name was found; %s", p, noGlobsHint)
+			t.notef("note: --path %s: no operation matched this path; %s", p, noGlobsHint)
 		} else {
-			t.notef("note: --path %s: nothing was found", p)
+			t.notef("note: --path %s: no operation matched this path", p)
 		}
 	}
 }
@@ -264,7 +264,7 @@ func logNames(logs []edits.Log) string {
 func selectEdits(t *tool, allowTimes bool) (s edits.Selection, err error) {
 	s.Layout = int32(t.Int("layout"))
 	if t.IsSet("layout") && !editlog.HasLengths(s.Layout) {
-		return s, fmt.Errorf("--layout %d: Hadoop 2.7 to 3.5 write -63 to -67", t.Int("layout"))
+		return s, fmt.Errorf("--layout %d: Hadoop 2.7 to 3.5 write layout versions -63 to -67", t.Int("layout"))
 	}
 	if s.Within, s.Filter, err = parseBounds(t, allowTimes); err != nil {
 		return s, err

@@ -46,7 +46,7 @@ func diffEdits(t *tool) error {
 	}
 	sameJournals := slices.EqualFunc(logsA, logsB, func(a, b edits.Log) bool { return a.Journal == b.Journal })
 	if len(logsA)+len(logsB) > 2 && !sameJournals {
-		return fmt.Errorf("%s has %s, but %s has %s; choose with --journal",
+		return fmt.Errorf("%s has %s, but %s has %s; choose a journal with --journal",
 			t.positional[0], logNames(logsA), t.positional[1], logNames(logsB))
 	}
 	results := make([]edits.Comparison, len(logsA))

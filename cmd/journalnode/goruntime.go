@@ -51,7 +51,7 @@ func limitMemory(maxHeap string, conf hadoopconf.Options) (warnings []string) {
 	}
 	debug.SetMemoryLimit(max(limit, minimum))
 	if limit < minimum {
-		return []string{fmt.Sprintf("%s is too small for %s: the memory limit is %d MiB", maxHeap, neededBy, minimum>>20)}
+		return []string{fmt.Sprintf("%s is too small for %s: the memory limit is raised to %d MiB", maxHeap, neededBy, minimum>>20)}
 	}
 	return nil
 }

@@ -37,4 +37,5 @@ func translateHDFSArgs(line []string, getenv func(string) string) ([]string, err
 	return nil, errOnlyJournalNode
 }
 
-var errOnlyJournalNode = errors.New("this hdfs is gojn, which has only 'hdfs [--config DIR] [--loglevel LEVEL] journalnode'")
+var errOnlyJournalNode = errors.New("this hdfs command belongs to gojn, and supports only " +
+	"'hdfs [--config DIR] [--loglevel LEVEL] journalnode'")

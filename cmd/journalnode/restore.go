@@ -80,7 +80,7 @@ func restore(t *tool) error {
 	case verify:
 		return verifyBackup(t, target, journals)
 	case len(journals) > 1:
-		return fmt.Errorf("choose one of %s with --journal", strings.Join(journals, ", "))
+		return fmt.Errorf("the backup has several journals: choose one of %s with --journal", strings.Join(journals, ", "))
 	}
 	plan, err := target.Plan(t.ctx, journals[0], to, t.positional[1], liveJournal(t, journals[0]), t.progress("verifying"))
 	if err != nil {
@@ -112,7 +112,7 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 		plan.Journal, plan.Namespace, plan.TxID, plan.Image, plan.Segments)
 	if plan.Use == backup.JournalKept {
 		t.notef("Last operation from the backup: %s", plan.LastKept)
-		t.notef("No operation is dropped: the journal has the later ones.")
+		t.notef("No operation is dropped: the journal has the later operations.")
 	} else {
 		t.notef("Last operation kept:     %s", plan.LastKept)
 		t.notef("First operation dropped: %s", plan.FirstDropped)
@@ -135,12 +135,12 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 		t.linef("# %s %s. The cluster is unchanged.", verb, plan.Dir)
 		switch plan.Use {
 		case backup.JournalKept:
-			t.linef("# The journal continues the backup. These commands keep it, and the NameNodes read it to its end.")
+			t.linef("# The journal continues the backup. These commands keep the journal, and the NameNodes read it to its end.")
 		case backup.JournalUnknown:
 			t.linef("# The JournalNodes could not be queried. "+
 				"These commands restore to txid %d, and work only if the nodes have no journal.", plan.TxID)
 		default:
-			t.linef("# These commands restore it to txid %d, and move aside what they replace.", plan.TxID)
+			t.linef("# These commands restore the cluster to txid %d, and move aside what they replace.", plan.TxID)
 		}
 		printRestoreSteps(t, plan)
 	})
@@ -154,12 +154,12 @@ func printRestoreSteps(t *tool, plan *backup.Plan) {
 			t.linef("%s", strings.TrimSuffix(line, "\n"))
 		}
 	}
-	t.linef("# Run them in bash as root, with HADOOP_CONF_DIR and HADOOP_USER_NAME exported, on a secure cluster after kinit.")
-	t.linef("# Stop at the first that fails; each may be repeated.")
+	t.linef("# Run the commands in bash as root, with HADOOP_CONF_DIR and HADOOP_USER_NAME exported. On a secure cluster, run kinit first.")
+	t.linef("# Stop at the first command that fails; each may be repeated.")
 	if !t.IsSet("systemd") {
 		t.linef("# They use Hadoop's scripts, so the daemons' user may run them too. If systemd runs a daemon, restore with --systemd.")
 	}
-	printGroup("First paste these functions into each shell that you use. That changes nothing", plan.Functions())
+	printGroup("First paste these functions into each shell that you use. Pasting them changes nothing", plan.Functions())
 	for _, step := range plan.Steps {
 		printGroup("On "+step.Where+": "+step.What, step.Text)
 	}

@@ -96,9 +96,9 @@ func describeFaults(faults fault.List) string {
 		if !strings.HasPrefix(f.Text, "This node does not know what it has promised and acknowledged") {
 			continue
 		}
-		faults[i].Text = "does not vote in failovers yet, because its directory is new or was emptied"
+		faults[i].Text = "does not take part in failovers yet, because its directory is new or was emptied"
 		if f.Kind == fault.UnderRepair {
-			faults[i].Text = "does not vote in failovers yet, because its directory was repaired"
+			faults[i].Text = "does not take part in failovers yet, because its directory was repaired"
 		}
 	}
 	return joinReasons(faults.Texts())

@@ -23,7 +23,7 @@ var argumentAdvice = map[string]string{
 	"stop":                  "SIGTERM stops the running node; under systemd use 'systemctl stop'",
 	"restart":               "SIGTERM stops the running node; under systemd use 'systemctl restart'",
 	"--daemon":              "the node runs in the foreground; a service manager such as systemd starts and stops it",
-	"--print-client-config": "it is an option of run",
+	"--print-client-config": "it is an option of 'journalnode run'",
 }
 
 // minSimilarity is the minimum Jaro-Winkler similarity, from 0 to 1, at which a word is suggested.

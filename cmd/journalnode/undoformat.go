@@ -69,7 +69,7 @@ func undoFormat(t *tool) error {
 func printUndo(t *tool, r undo.Result, dryRun bool) {
 	line := func(format string, args ...any) { t.linef("%s: %s", r.Journal, fmt.Sprintf(format, args...)) }
 	if r.Replaced != nil {
-		line("to restore: %s", describeReplacedJournal(*r.Replaced))
+		line("journal to restore: %s", describeReplacedJournal(*r.Replaced))
 	}
 	for _, other := range r.Others {
 		line("or with --copy %s: %s", other.Copy, describeReplacedJournal(other))
@@ -85,7 +85,7 @@ func printUndo(t *tool, r undo.Result, dryRun bool) {
 	}
 	vote := ""
 	if r.Undo != nil && r.Undo.Wiped {
-		vote = ", without a vote until a NameNode has started a segment here"
+		vote = ", keeping this node out of failovers until a NameNode has started a segment on it"
 	}
 	switch {
 	case r.Refused != "":

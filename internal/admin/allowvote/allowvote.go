@@ -108,7 +108,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	case err != nil || c.VersionErr != nil:
 		return "", fmt.Errorf("%s is not formatted: %w", r.Root, cmp.Or(err, c.VersionErr))
 	case !c.Withheld:
-		return "nothing to do: the journal in " + r.Root + " already votes", nil
+		return "nothing to do: the journal in " + r.Root + " already takes part in failovers", nil
 	case writing && !r.AcceptLoss && !hasRecoveryRecord:
 		return "", fmt.Errorf("%s has no last-writer-epoch, so a recovery would prefer any other node's copy, however short. Instead, %s, "+
 			"and run %s", newest.Name, fault.StopSafely, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
@@ -129,7 +129,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 		}
 	}
 	log.Warn("the journal is allowed to vote, although its last promised epoch is unknown", "dir", r.Root, "note", p.Note)
-	result = "the journal in " + r.Root + " votes from now on" + nextStep + lossWarning(refusal, atRisk)
+	result = "the journal in " + r.Root + " takes part in failovers from now on" + nextStep + lossWarning(refusal, atRisk)
 	return result, allow(p)
 }
 
@@ -150,7 +150,7 @@ func AllowGap(root string, first storage.TxID) error {
 	if !errors.Is(err, daemon.ErrNoSocket) {
 		return err
 	}
-	return fmt.Errorf("no node that supports this request has %s open: start the node, and run the command on its machine or in its "+
+	return fmt.Errorf("%s is not in use by a node that supports allow-gap: start the node, and run the command on its machine or in its "+
 		"container. The Java JournalNode and gojn up to 1.1.0 accept any gap", root)
 }
 
@@ -180,7 +180,7 @@ func lossWarning(refusal error, atRisk []string) string {
 	if len(atRisk) > 0 {
 		others = strings.Join(atRisk, ", ")
 	}
-	return ". A NameNode may now become active without " + others + ": edits that were acknowledged only there are then lost"
+	return ". A NameNode may now become active without " + others + ": edits that were acknowledged only by those nodes are then lost"
 }
 
 // checkSafeToVote queries the other nodes to determine whether the local node can vote without the risk that a NameNode
@@ -236,6 +236,6 @@ func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) 
 			atRisk = append(atRisk, n.Name)
 		}
 	}
-	return voters, atRisk, fmt.Errorf("if this node votes, a NameNode could become active without some acknowledged edits, "+
-		"which would then be lost (%s). Instead, %s", strings.Join(answers, "; "), instead)
+	return voters, atRisk, fmt.Errorf("if this node takes part in failovers, a NameNode could become active "+
+		"without some acknowledged edits, which would then be lost (%s). Instead, %s", strings.Join(answers, "; "), instead)
 }

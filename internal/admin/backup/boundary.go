@@ -32,7 +32,7 @@ func (p *Plan) describeBoundary(ctx context.Context, c *catalog, to Point) {
 	p.LastKept = kept.text
 	p.FirstDropped = dropped.text
 	if kept.name == "OP_DELETE" && !to.latest {
-		warning := fmt.Sprintf("The last operation that is kept is a delete. To undo it too, use --to %d.", kept.txid-1)
+		warning := fmt.Sprintf("The last operation that is kept is a delete. To undo the delete too, use --to %d.", kept.txid-1)
 		p.Warnings = slices.Insert(p.Warnings, 0, warning)
 	}
 }

@@ -15,7 +15,7 @@ func TestBoundary(t *testing.T) {
 	for to, want := range map[string]string{
 		"0":  `^none in the backup \| 2 - OP_SET_PERMISSIONS /d .* \| Blocks`,
 		"2":  `^2 - OP_SET_PERMISSIONS /d .* \| 3 \S+ OP_DELETE /d.* \| Blocks`,
-		"3":  `^3 \S+ OP_DELETE /d.* \| 8 - OP_UNKNOWN_200 .* \| .* is a delete. To undo it too, use --to 2\.`,
+		"3":  `^3 \S+ OP_DELETE /d.* \| 8 - OP_UNKNOWN_200 .* \| .* is a delete. To undo the delete too, use --to 2\.`,
 		"7":  `^3 .* \| 8 .* \| .* use --to 2\.`,
 		"8":  `^8 - OP_UNKNOWN_200 .* \| 11 - OP_SET_PERMISSIONS .* \| Blocks`,
 		"11": `^11 .* \| none in the backup \|`,

@@ -254,7 +254,7 @@ func (c *catalog) contents(journal string) Contents {
 		}
 	}
 	if len(result.Spans) == 0 {
-		result.Problems = append(result.Problems, "there is no fsimage: nothing can be restored")
+		result.Problems = append(result.Problems, "the backup has no fsimage: nothing can be restored")
 		return result
 	}
 	var ranges []storage.Range

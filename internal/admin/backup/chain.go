@@ -86,7 +86,7 @@ func (c *chain) readEntry(number int) (*entry, error) {
 func (c *chain) readHead() (*entry, error) {
 	if len(c.numbers) == 0 {
 		if c.start.number > 1 {
-			return nil, fmt.Errorf("entries from %d on are missing", c.start.number)
+			return nil, fmt.Errorf("the backup's entries from %d on are missing", c.start.number)
 		}
 		return nil, nil
 	}
@@ -147,7 +147,7 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 		if other, _ := c.readEntry(e.Number); other != nil && other.hash != e.hash {
 			return refusef("another backup has just written entry %d of %s: run only one backup per target", e.Number, c.dir)
 		}
-		return fmt.Errorf("saving %s: %w", e.fileName(), err)
+		return fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err)
 	}
 	c.heads.remember(c.dir, e)
 	for name, number := range c.partials {

@@ -113,13 +113,13 @@ func (s *hdfsStore) withRetry(op func(*hdfsSession) error) error {
 		case errors.As(err, &remote):
 			err = fmt.Errorf("%w: %s", err, firstLine(remote.Message()))
 		case errors.Is(err, fs.ErrPermission):
-			err = fmt.Errorf("%w: if another user has written there, run as the superuser: hdfs dfs -chown -R USER %s",
+			err = fmt.Errorf("%w: if another user has written to the target, run as the superuser: hdfs dfs -chown -R USER %s",
 				err, shell.Quote(s.root))
 		case c != nil && err.Error() == "invalid checksum" && !c.dataNodeFailed.Load():
 			err = errChecksums
 		case weakProtectionPattern.MatchString(err.Error()):
-			err = fmt.Errorf("%w; the target offers less protection than the site files ask for: "+
-				"if its cluster has other site files, name their directory with --target-config", err)
+			err = fmt.Errorf("%w; the target offers less protection than the site files require: "+
+				"if the target's cluster has its own site files, specify their directory with --target-config", err)
 		}
 		return wrapAccessError(err)
 	}

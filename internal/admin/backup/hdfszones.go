@@ -74,7 +74,7 @@ func (s *hdfsSession) cipherOf(name string) (cipher.Stream, error) {
 	}
 	iv := protoField(info, 4)
 	if len(iv) != aes.BlockSize {
-		return nil, errors.New("the NameNode has sent no initialization vector for AES")
+		return nil, errors.New("the NameNode sent no valid AES initialization vector for the encrypted file")
 	}
 	return cipher.NewCTR(block, iv), nil
 }

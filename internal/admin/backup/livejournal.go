@@ -43,7 +43,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 		err = s.pollJournalNodes(ctx)
 	}
 	replace := func(why error) (JournalUse, string, error) {
-		warning := fmt.Sprintf("The journal does not continue the backup, and the steps move it aside: %v.", why)
+		warning := fmt.Sprintf("The journal does not continue the backup, and the restore commands move the journal aside: %v.", why)
 		return JournalReplaced, warning, nil
 	}
 	refuse := func(format string, args ...any) (JournalUse, string, error) {
@@ -77,7 +77,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 		}
 		return replace(errors.New(why))
 	case err != nil:
-		return refuse("it cannot be compared with the backup: %v", err)
+		return refuse("the journal cannot be compared with the backup: %v", err)
 	case !s.majorityResponds():
 		return refuse("its edits cannot be read from a majority of the nodes: %v", s.result.Notes)
 	case end < p.TxID && s.quorum.Count(endUnknown) == 0:
@@ -95,8 +95,8 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 
 func (p *Plan) unknownJournalWarning(why error) string {
 	return fmt.Sprintf("The JournalNodes cannot be queried for edits after txid %d: %v. "+
-		"The steps work only if the JournalNodes have no journal. "+
-		"If they have one, start them and restore again; to discard those edits, use --to %[1]d.", p.TxID, why)
+		"The restore commands work only if the JournalNodes have no journal. "+
+		"If they have a journal, start them and restore again; to discard those edits, use --to %[1]d.", p.TxID, why)
 }
 
 func firstNodeError(q admin.Quorum, err error) error {

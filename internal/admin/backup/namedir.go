@@ -94,7 +94,7 @@ func (s *saver) readNameDir(name string) (*nameDir, error) {
 	}
 	for _, want := range expected {
 		if got := version[want.key]; got != want.value {
-			return nil, fmt.Errorf("its VERSION has %s %q, not %s", want.key, got, want.value)
+			return nil, fmt.Errorf("its VERSION file has %s %q, not %s", want.key, got, want.value)
 		}
 	}
 	layout, err := strconv.ParseInt(version["layoutVersion"], 10, 32)
@@ -205,7 +205,7 @@ func (s *saver) planOlderImages(ctx context.Context, dirs []*nameDir, segments [
 		proven := s.sharedHistoryEnd(ctx, d)
 		if proven < 0 && len(d.images) > 0 {
 			s.reportSkipped("older fsimages are not backed up from %s: "+
-				"it shares no fsimage or segment with the cluster, and may have diverged from it", d.path)
+				"the directory shares no fsimage or segment with the cluster, and may have diverged", d.path)
 		}
 		for _, txid := range d.images {
 			if txid <= proven {

@@ -36,9 +36,10 @@ func TestFirstSaveCopiesOlderImages(t *testing.T) {
 				w.nodes[i].unlisted = true
 			}
 		}, "ok", "[0-12]"},
-		"missing":           {func(w *fixture, dir string) { w.nameDirs[0] += "/none" }, "older fsimages are not backed up", "[9-12]"},
-		"upgraded since":    {func(_ *fixture, dir string) { write(dir+"/VERSION", version+"cTime=1\n") }, "older fsimages", "[9-12]"},
-		"a damaged image":   {func(_ *fixture, dir string) { write(image(dir, 0), "x") }, "saving fsimage_0000000000000000000", "[3-12]"},
+		"missing":        {func(w *fixture, dir string) { w.nameDirs[0] += "/none" }, "older fsimages are not backed up", "[9-12]"},
+		"upgraded since": {func(_ *fixture, dir string) { write(dir+"/VERSION", version+"cTime=1\n") }, "older fsimages", "[9-12]"},
+		"a damaged image": {func(_ *fixture, dir string) { write(image(dir, 0), "x") },
+			"cannot save fsimage_0000000000000000000", "[3-12]"},
 		"a damaged segment": {func(_ *fixture, dir string) { write(dir+second, "x") }, "the fsimage at txid 3 is skipped", "[9-12]"},
 		"a segment without its last batch": {func(_ *fixture, dir string) {
 			remove(dir + second)

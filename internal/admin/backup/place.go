@@ -126,5 +126,6 @@ func (c *chain) checkKnownHead(end entry) error {
 		}
 	}
 	return accessError{fmt.Errorf("%s no longer has the entry %d that was saved there: "+
-		"the target was unmounted, removed or replaced. Restore it, or rerun the command to start a new backup", c.dir, end.Number)}
+		"the target was unmounted, removed or replaced. Make the original target available again, "+
+		"or rerun the command to start a new backup", c.dir, end.Number)}
 }

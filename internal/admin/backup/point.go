@@ -80,7 +80,7 @@ func (c *catalog) resolveLatest() (storage.TxID, error) {
 	}
 	unreadableAtEnd := len(c.unreadable) > 0 && c.unreadable[len(c.unreadable)-1] >= next
 	if missingAfterLastSegment || c.tailErr != nil || unreadableAtEnd {
-		why := fmt.Sprintf("entries that are missing or cannot be read may have transactions after txid %d", last)
+		why := fmt.Sprintf("backup entries that are missing or cannot be read may have transactions after txid %d", last)
 		return 0, c.refuseLatest(why)
 	}
 	return last, nil
@@ -114,7 +114,7 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 		case err != nil:
 			return 0, nil, err
 		case b.lastBefore < 0 && b.firstAfter > 0 && len(b.examples) == 0:
-			return 0, nil, refusef("%s is before the backup or in a gap; %s; %s",
+			return 0, nil, refusef("%s is before the backup begins, or in a gap in the backup; %s; %s",
 				text, c.describeRestorable(), nameDirAdvice)
 		case b.firstAfter == 0 && len(b.examples) == 0:
 			return 0, nil, refusef("the backup has no operation after %s, so it may be incomplete up to that time: "+

@@ -153,7 +153,7 @@ func (c *catalog) preferAccessError(err error) error {
 	}
 	err = c.skipped[len(c.skipped)-1] // the last file skipped is the most likely to have been needed
 	if more := len(c.skipped) - 1; more > 0 {
-		err = fmt.Errorf("%w (and %d more that cannot be read)", err, more)
+		err = fmt.Errorf("%w (and %d more files that cannot be read)", err, more)
 	}
 	if len(c.spans()) == 0 {
 		return err

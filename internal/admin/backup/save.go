@@ -164,7 +164,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		s.problemf("txid %d cannot be restored: the backup is corrupt, and needs the fsimage of the next checkpoint",
 			s.newestEdits().Last)
 	case err == nil:
-		s.problemf("txids %d-%d have no fsimage yet, and cannot be restored until a backup after the next checkpoint and roll",
+		s.problemf("txids %d-%d have no fsimage yet, and cannot be restored until a backup runs after the next checkpoint and roll",
 			s.lastSegment.ContiguousFrom, s.lastSegment.Last)
 	}
 	last := s.newestEdits().Last
@@ -174,7 +174,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		s.problemf("too few JournalNodes are healthy to confirm that the journal ends at txid %d: run journalnode status",
 			last)
 	case last < s.tailLast:
-		s.problemf("the saved in-progress segment up to txid %d is corrupt, and the nodes do not have all of it",
+		s.problemf("the saved in-progress segment up to txid %d is corrupt, and the nodes do not have all of its edits",
 			s.tailLast)
 	case last < lastAcked:
 		s.problemf("txids %d-%d are not saved: %v; hdfs dfsadmin -rollEdits would finalize their segment",
@@ -423,7 +423,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 		follows := s.lastSegment == nil || r.First == s.lastSegment.Last+1
 		leavesGap := s.lastSegment != nil && (!follows || !continues)
 		if leavesGap && (!s.majorityResponds() || len(s.nameNodes) == 0) {
-			return fmt.Errorf("cannot continue after txid %d until a NameNode and a majority of the JournalNodes respond",
+			return fmt.Errorf("cannot continue the backup after txid %d until a NameNode and a majority of the JournalNodes respond",
 				s.lastSegment.Last)
 		}
 		if !follows && s.tailValid {
@@ -457,7 +457,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 			s.lastImage = nil
 			s.minImageTxID = 0
 			s.damaged = nil
-			s.problemf("gap: %s; a restore cannot cross it", gap)
+			s.problemf("gap: %s; a restore cannot cross this gap", gap)
 		}
 		return nil
 	}

@@ -34,11 +34,12 @@ func TestSave(t *testing.T) {
 		"one left, with a gap": {func(w *fixture) { w.setCluster(6, ".1. ___ .3.").nodes[0].down, w.nodes[1].down = true, true }, "failed: cannot continue", "[0-3]"},
 		"no NameNode":          {func(w *fixture) { clear(w.nameNodes[:]) }, "no NameNode can be queried", "[0-9]"},
 		"one image damaged":    {func(w *fixture) { w.setCluster(6, ".1. .2.").nameNodes[0].Damaged = true }, "ok", "[0-6]"},
-		"only image damaged":   {func(w *fixture) { w.nameNodes[1].TxID, w.nameNodes[1].Damaged = 6, true }, "failed: saving fsimage", "[0-9]"},
-		"formatted again":      {func(w *fixture) { w.nameNodes[0].BlockPoolID = "BP-2" }, "refused: NameNode a has a different namespace", "[0-3]"},
-		"upgraded":             {func(w *fixture) { w.nameNodes[1].TxID, w.nameNodes[1].CTime = 3, 1 }, "refused: NameNode b has cTime 1", "[0-3]"},
-		"one foreign node":     {func(w *fixture) { w.nodes[0].foreign, w.nodes[0].segments[txids(1, 3)] = true, encodeSegment(1, "xxx") }, "ok", "[0-9]"},
-		"foreign nodes":        {func(w *fixture) { w.nodes[0].foreign, w.nodes[1].foreign = true, true }, "refused: the JournalNodes have a different", "[0-3]"},
+		"only image damaged": {func(w *fixture) { w.nameNodes[1].TxID, w.nameNodes[1].Damaged = 6, true },
+			"failed: cannot save fsimage", "[0-9]"},
+		"formatted again":  {func(w *fixture) { w.nameNodes[0].BlockPoolID = "BP-2" }, "refused: NameNode a has a different namespace", "[0-3]"},
+		"upgraded":         {func(w *fixture) { w.nameNodes[1].TxID, w.nameNodes[1].CTime = 3, 1 }, "refused: NameNode b has cTime 1", "[0-3]"},
+		"one foreign node": {func(w *fixture) { w.nodes[0].foreign, w.nodes[0].segments[txids(1, 3)] = true, encodeSegment(1, "xxx") }, "ok", "[0-9]"},
+		"foreign nodes":    {func(w *fixture) { w.nodes[0].foreign, w.nodes[1].foreign = true, true }, "refused: the JournalNodes have a different", "[0-3]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newFixture(t)

@@ -193,7 +193,7 @@ func (t *imageTransfer) run(ctx context.Context, c *chain, template entry, sourc
 			t.entry = &e
 			return
 		}
-		t.errs = append(t.errs, fmt.Errorf("saving %s: %w", e.fileName(), err))
+		t.errs = append(t.errs, fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err))
 		if fetchErr == nil {
 			return // the target failed, so another source would not help
 		}
@@ -235,7 +235,7 @@ func (s *saver) finishTransfer(ctx context.Context, transfer *imageTransfer) err
 			return refusef("another backup has just written entry %d of %s: run only one backup per target",
 				e.Number, s.chain.dir)
 		}
-		return fmt.Errorf("saving %s: %w", e.fileName(), err)
+		return fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err)
 	}
 	s.chain.heads.remember(s.chain.dir, e)
 	s.head = e

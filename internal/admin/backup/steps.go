@@ -84,7 +84,7 @@ func (s restoreScript) steps() (list []Step) {
 	if !compat.SafeModeForceExit.In(compat.VersionOf(s.Release)) {
 		leave = "leave"
 	}
-	add(s.use == JournalUnknown, journalNodes, "make sure that it has no journal", chained(s.choose(journalNodeDaemon),
+	add(s.use == JournalUnknown, journalNodes, "make sure that the node has no journal", chained(s.choose(journalNodeDaemon),
 		`{ test ! -e "${dirs[0]}/current/VERSION" || fail "${dirs[0]} has a journal: start the JournalNodes and restore again"; }`))
 	add(rewinds, dataNodes, "stop it", s.stop(dataNodeDaemon))
 	add(s.AutomaticFailover, controllers, "stop the ZKFC", s.controlOnly("stop", zkfcDaemon))
@@ -93,15 +93,17 @@ func (s restoreScript) steps() (list []Step) {
 	// node (dfs.journalnode.enable.sync.format).
 	add(s.use == JournalUnknown, journalNodes, "stop it", s.stop(journalNodeDaemon))
 	// The step also moves previous/, because the Java JournalNode cannot open a journal that has previous/ but no current/.
-	add(s.use == JournalReplaced, journalNodes, "stop it, and move the journal aside",
+	add(s.use == JournalReplaced, journalNodes, "stop the JournalNode, and move the journal aside",
 		chained(s.stop(journalNodeDaemon), call("move_journal_once", s.movedAsideName())))
-	add(rewinds, journalNodes, "start it, once the previous step is done on all JournalNodes", s.controlOnly("start", journalNodeDaemon))
-	what := "move its directories aside and install the restored directory, which must be on this machine"
+	add(rewinds, journalNodes, "start the JournalNode once the previous step is done on all JournalNodes",
+		s.controlOnly("start", journalNodeDaemon))
+	what := "move the NameNode's directories aside and install the restored directory, which must be on this machine"
 	if rewinds {
 		what += "; then initialize the shared edits"
 	}
 	add(true, first, what, s.install())
-	add(true, "each other NameNode", "once "+s.ID+" has started, move its directories aside and copy the fsimage", s.bootstrap())
+	add(true, "each other NameNode", "once "+s.ID+" has started, move this NameNode's directories aside and copy the fsimage",
+		s.bootstrap())
 	add(s.AutomaticFailover, controllers, "once all NameNodes have started, start the ZKFC", s.controlOnly("start", zkfcDaemon))
 	// Each NameNode is tried in turn: the image may have come from an observer, which refuses to become active.
 	add(!s.AutomaticFailover, first, "wait for the NameNodes, and transition the first that is not an observer to active",
@@ -109,7 +111,7 @@ func (s restoreScript) steps() (list []Step) {
 	// With this key, no NameNode can serve a listing until the DataNodes have reported.
 	add(rewinds, first, "CHECK THAT THE FILES THAT YOU NEED EXIST. If not, start no DataNode, and restore to an earlier point",
 		`test "$(conf dfs.ha.nn.not-become-active-in-safemode)" = true || hdfs dfs -ls `+fs+"/")
-	add(rewinds, dataNodes, "start it; from here on it may delete the blocks of all files that were not restored",
+	add(rewinds, dataNodes, "start the DataNode; from here on it may delete the blocks of all files that were not restored",
 		s.controlOnly("start", dataNodeDaemon))
 	add(rewinds, first, "when all DataNodes have reported, leave safe mode and list the files with missing blocks",
 		fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave), "hdfs fsck "+fs+"/")

@@ -57,7 +57,7 @@ func (c *chain) newestTail(beyond storage.TxID) (e *entry, err error) {
 		case listErr != nil || last <= beyond:
 			return nil, listErr
 		case last == tried: // retry only if a concurrent backup has replaced the tail
-			return nil, fmt.Errorf("the saved in-progress segment up to txid %d: %s: %w", last, entryFile, err)
+			return nil, fmt.Errorf("cannot read the backup's in-progress segment up to txid %d: %s: %w", last, entryFile, err)
 		}
 		e = new(entry)
 		tried = last
@@ -136,7 +136,7 @@ func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
 				err = findErr
 			}
 		}
-		return fmt.Errorf("the saved in-progress segment: %s: %w", e.fileName(), err)
+		return fmt.Errorf("cannot read the backup's in-progress segment: %s: %w", e.fileName(), err)
 	}
 }
 
@@ -190,7 +190,7 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 		if other, _ := c.newestTail(e.Last - 1); other != nil && other.hash != e.hash && other.First >= e.First {
 			return refusef("another backup has just written the in-progress segment to %s: run only one backup per target", c.dir)
 		}
-		return fmt.Errorf("saving the in-progress segment: %w", err)
+		return fmt.Errorf("cannot save the in-progress segment: %w", err)
 	}
 	return nil
 }

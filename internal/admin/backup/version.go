@@ -36,7 +36,7 @@ func (s *saver) discoverVersion(ctx context.Context, n *nameNode) error {
 	// cannot be detected.
 	clusterID, _ := n.jmxAttribute(ctx, "ClusterId")
 	if clusterID == "" && httperr.MayBeGarbled(m[4]) {
-		return fmt.Errorf("%s/jmx has no ClusterId, and %q may have lost non-ASCII characters", n.url, m[4])
+		return fmt.Errorf("%s/jmx has no ClusterId, and the cluster ID %q may have lost non-ASCII characters", n.url, m[4])
 	}
 	n.setVersion(storage.StorageInfo{
 		LayoutVersion: int32(layout),
@@ -105,6 +105,6 @@ func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
 		return failed
 	}
 	return fmt.Errorf("cannot determine the NameNode's storage info (VERSION): %s/imagetransfer does not report it, "+
-		"and no matching one was found in the JournalNodes' /jmx",
+		"and no matching storage info was found in the JournalNodes' /jmx",
 		n.url)
 }

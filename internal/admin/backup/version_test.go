@@ -27,7 +27,7 @@ func TestDiscoverVersionWithoutErrorText(t *testing.T) {
 		{name: "garbled, before 3.4", text: true, admin: true},
 		{name: "no text", shows: true, admin: true},
 		{name: "no right", shows: true, fails: "dfs.cluster.administrators"},
-		{name: "nothing to go by", admin: true, fails: "no matching one"},
+		{name: "nothing to go by", admin: true, fails: "no matching storage info"},
 	} {
 		var refusals atomic.Int32
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

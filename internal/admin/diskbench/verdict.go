@@ -11,7 +11,7 @@ type Verdict struct {
 
 // failoverTimeoutAdvice recommends timeouts that let a failover succeed even if every flush takes three seconds. See
 // TestDisks_SlowFlushesWithZKFC.
-const failoverTimeoutAdvice = ". Until then, failovers need longer timeouts in core-site.xml of the NameNodes: " +
+const failoverTimeoutAdvice = ". Until the disk is faster, failovers need longer timeouts in the NameNodes' core-site.xml: " +
 	"ha.health-monitor.rpc-timeout.ms=180000, " +
 	"ha.failover-controller.new-active.rpc-timeout.ms=180000 and " +
 	"ha.failover-controller.graceful-fence.rpc-timeout.ms=30000"
@@ -37,7 +37,7 @@ func Judge(runs []Run, caution string) Verdict {
 		return Verdict{true, "usable", "small syncs take over 2 ms, or over 10 ms at the 99th percentile; " +
 			"jobs with many small files will be slower"}
 	case small.P50 < 20*time.Microsecond:
-		return Verdict{true, "good", "but few devices sync that fast: make sure that no cache ignores syncs"}
+		return Verdict{true, "good", "syncs are suspiciously fast: make sure that no write cache ignores syncs"}
 	}
 	return Verdict{true, "good", "small syncs take at most 2 ms, and at most 10 ms at the 99th percentile"}
 }

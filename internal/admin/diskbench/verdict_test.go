@@ -14,7 +14,7 @@ func TestJudge(t *testing.T) {
 		ok                bool
 	}{
 		{2 * ms, 10 * ms, 1000 * ms, "", "good: small", true},
-		{ms / 100, ms, ms, "", "good: but", true},
+		{ms / 100, ms, ms, "", "good: syncs are suspiciously", true},
 		{3 * ms, 3 * ms, 0, "", "usable", true},
 		{ms, 100 * ms, 0, "", "usable", true},
 		{21 * ms, 21 * ms, 0, "", "too slow", false},

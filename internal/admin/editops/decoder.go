@@ -104,7 +104,7 @@ func (d *decoder) flags(n int) int64 {
 func (d *decoder) message() []byte {
 	b, n := protowire.ConsumeBytes(d.rest)
 	if n < 0 {
-		d.fail("protobuf message: %w", protowire.ParseError(n))
+		d.fail("invalid protobuf message: %w", protowire.ParseError(n))
 		return nil
 	}
 	d.rest = d.rest[n:]
@@ -122,7 +122,7 @@ func (d *decoder) forEachProtoField(m []byte, f func(protowire.Number, protoValu
 	for len(m) > 0 && d.err == nil {
 		num, typ, n := protowire.ConsumeField(m)
 		if n < 0 {
-			d.fail("protobuf message: %w", protowire.ParseError(n))
+			d.fail("invalid protobuf message: %w", protowire.ParseError(n))
 			return
 		}
 		_, _, tag := protowire.ConsumeTag(m)

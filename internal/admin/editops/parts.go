@@ -91,7 +91,7 @@ func (d *decoder) xattr(namespace int64, name, value []byte) {
 // token reads a DelegationTokenIdentifier and returns when it was issued.
 func (d *decoder) token() int64 {
 	if version := d.int8(); version != 0 {
-		d.fail("unknown version %d of a delegation token", version)
+		d.fail("unknown delegation token version %d", version)
 	}
 	owner := d.text()
 	renewer := d.text()

@@ -60,7 +60,7 @@ func Cut(ctx context.Context, s Selection, output string) (CutResult, error) {
 	named, isSegmentName := storage.ParseSegmentName(name)
 	nameMatches := named.First == p.First && (named.InProgress || named.Last == p.Last)
 	if isSegmentName && !nameMatches {
-		return CutResult{}, refusef("the name %s does not match the transactions %s", name, p.Range)
+		return CutResult{}, refusef("the output file name %s does not match the transactions %s", name, p.Range)
 	}
 	p.File = filepath.Join(dir, cmp.Or(name, p.Segment().Name))
 	if err := cmp.Or(tmp.Sync(), ctx.Err()); err != nil {

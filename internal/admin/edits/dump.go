@@ -127,6 +127,6 @@ func (d *dumper) startXML(layout int32) {
 }
 
 func layoutChangeError(at storage.TxID, from, to int32) error {
-	return refusef("the layout version changes from %d to %d at txid %d, and the output can have only one: "+
+	return refusef("the layout version changes from %d to %d at txid %d, and the output can have only one version: "+
 		"use --to %d or --from %d", from, to, at, at-1, at)
 }

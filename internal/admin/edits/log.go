@@ -133,7 +133,7 @@ func OnNode(ctx context.Context, c *admin.Cluster, name string) ([]Log, error) {
 			return nil, fmt.Errorf("%s matches several nodes; specify one, such as %s", name, n.Address)
 		case !n.Listed:
 			return nil, fmt.Errorf("%s does not list the segments of %s: %s", name, j.ID,
-				cmp.Or(n.Error, "it is not formatted, or it is a Java JournalNode that requires a JournalNode's keytab"))
+				cmp.Or(n.Error, "the node is not formatted, or is a Java JournalNode that requires a JournalNode's keytab"))
 		}
 		l := Log{Journal: j.ID, Place: n.Address + "/" + j.ID, remote: true}
 		for _, r := range n.Segments {
@@ -142,7 +142,7 @@ func OnNode(ctx context.Context, c *admin.Cluster, name string) ([]Log, error) {
 		l.open = func(ctx context.Context, s storage.Segment) (*segmentFile, error) {
 			got, err := c.Download(ctx, n, j.ID, storage.Range{First: s.First, Last: s.Last})
 			if err != nil {
-				return nil, fmt.Errorf("download from %s: %w", n.Address, err)
+				return nil, fmt.Errorf("cannot download from %s: %w", n.Address, err)
 			}
 			return &segmentFile{ReaderAt: got, Closer: got, size: got.Size()}, nil
 		}

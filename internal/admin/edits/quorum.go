@@ -199,7 +199,8 @@ func (r *quorumReader) open(ctx context.Context, s storage.Segment) (*segmentFil
 		got, err := r.cluster.Download(ctx, n, r.lastPoll.Journal.ID, wanted)
 		if err == nil {
 			if prev := r.prevInProgress; prev != nil && prev.First == s.First && !prev.Continues(got) {
-				return nil, errors.Join(fmt.Errorf("segment %d: %w", s.First, admin.ErrOtherHistory), got.Close())
+				return nil, errors.Join(fmt.Errorf("cannot read the segment starting at txid %d: %w", s.First, admin.ErrOtherHistory),
+					got.Close())
 			}
 			if len(failures) > 0 { // try the failed nodes last for the next segment
 				r.lastPoll.Nodes = slices.Concat(r.lastPoll.Nodes[i:], r.lastPoll.Nodes[:i])
@@ -215,5 +216,5 @@ func (r *quorumReader) open(ctx context.Context, s storage.Segment) (*segmentFil
 			notes = append(notes, Problem{Harmless: true, Reason: "another node's copy is used because of a corrupt copy on " + failure})
 		}
 	}
-	return nil, fmt.Errorf("%w: %s", errUnreadable, cmp.Or(strings.Join(failures, "; "), "no node has it any more"))
+	return nil, fmt.Errorf("%w: %s", errUnreadable, cmp.Or(strings.Join(failures, "; "), "no node has the segment any more"))
 }

@@ -45,9 +45,10 @@ func checkStates(r *Report, q admin.Quorum) (readable []admin.Node) {
 		case n.Health != nil && n.Health.OpenError != "":
 			r.addf(n.Address, Unchecked, storage.Range{}, "%s", n.Health.OpenError).Next = nodeErrorAdvice(n)
 		case !n.Formatted:
-			r.addf(n.Address, Unchecked, storage.Range{}, "not formatted").Next = "mount its disk; or run 'journalnode join' on its machine"
+			r.addf(n.Address, Unchecked, storage.Range{}, "not formatted").Next = "mount the node's disk; " +
+				"or run 'journalnode join' on its machine"
 		case listed == 0:
-			r.addf(n.Address, Unchecked, storage.Range{}, "%v", admin.ErrNotListed).Next = "run 'journalnode fsck' as a node's user"
+			r.addf(n.Address, Unchecked, storage.Range{}, "%v", admin.ErrNotListed).Next = "run 'journalnode fsck' as the service user"
 		default:
 			readable = append(readable, n)
 			checkEpochs(r, q, n)
@@ -161,7 +162,8 @@ func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
 func checkCopies(r *Report, segment storage.Range, digests map[string]digest) {
 	for _, node := range slices.Sorted(maps.Keys(digests)) {
 		if others := nodesDifferingFrom(digests, node); len(others) > 0 {
-			r.addf(node, Disputed, segment, "its transactions differ from those of %s", joinWithAnd(others)).Next = adviceChooseHistory
+			r.addf(node, Disputed, segment, "the segment's transactions differ from those on %s",
+				joinWithAnd(others)).Next = adviceChooseHistory
 		}
 	}
 }
@@ -173,7 +175,7 @@ func checkMajorityNamespace(r *Report, namespaces map[string]admin.Namespace) (m
 	inMinority := func(node string) bool { return 2*len(nodesDifferingFrom(namespaces, node)) >= len(nodes) }
 	majority = slices.DeleteFunc(slices.Clone(nodes), inMinority)
 	for _, node := range nodes {
-		const reason = "its VERSION has a different namespace from that of %s"
+		const reason = "its VERSION file has a different namespace from that of %s"
 		if len(majority) == 0 {
 			r.addf(node, Disputed, storage.Range{}, reason, joinWithAnd(nodesDifferingFrom(namespaces, node))).Next = adviceChooseNamespace
 		} else if !slices.Contains(majority, node) {

@@ -218,7 +218,8 @@ func checkMetadata(fsys vfs.FS, root string) *directory {
 		return d
 	case empty && isAbsent(fsys, filepath.Join(root, "previous")):
 		d.unreadable = errors.New("not formatted")
-		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "mount its disk; or, with the node stopped, 'journalnode join'"
+		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "mount the node's disk; " +
+			"or, with the node stopped, run 'journalnode join'"
 		return d
 	}
 	errs := []error{d.VersionErr, d.PromisedErr, d.WriterErr, d.CommittedErr, d.Contradiction()}
@@ -279,7 +280,7 @@ func (d *directory) fullReport(v *clusterView) Report {
 		r.addf(d.root, Lost, storage.Range{}, "%s", why).Next = repairAdvice("", d.root)
 	}
 	if v.hasForeignNamespace(d) {
-		f := r.addf(d.root, Differs, storage.Range{}, "its VERSION has %s, which differs from most nodes", admin.NamespaceOf(d.Info))
+		f := r.addf(d.root, Differs, storage.Range{}, "its VERSION file has %s, which differs from most nodes", admin.NamespaceOf(d.Info))
 		f.Next = repairAdvice("", d.root)
 		return r
 	}

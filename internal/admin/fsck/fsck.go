@@ -117,21 +117,21 @@ func repairAdvice(flags, dir string) string {
 // Advice for situations in which only the operator can decide. Each text refers to the manual for the commands.
 const (
 	// adviceNoCopy is the advice for transactions that no node has.
-	adviceNoCopy = "do not restart an active NameNode. Does a NameNode's directory or a backup have these edits? See " +
+	adviceNoCopy = "do not restart an active NameNode. Look for these edits in a NameNode's directory or a backup. See " +
 		string(remedy.MissingSegments)
 	// adviceLastEditsLost is the advice for transactions at the end of the log that no reachable node has.
-	adviceLastEditsLost = "start the nodes that are down. If none of them has these edits: which NameNode was active last, and does its " +
-		"directory have them? See " + string(remedy.LastEdits)
+	adviceLastEditsLost = "start the nodes that are down. If none of them has these edits, look for the edits in the directory of the " +
+		"NameNode that was active last. See " + string(remedy.LastEdits)
 	// adviceChooseHistory is the advice for nodes whose edit logs have diverged.
-	adviceChooseHistory = "do not start a NameNode, and compare with 'journalnode edits diff NODE NODE': " +
-		"even the majority may be wrong. Which edit log is correct? See " + string(remedy.Diverged)
+	adviceChooseHistory = "do not start a NameNode, and compare the edit logs with 'journalnode edits diff NODE NODE': " +
+		"even the majority may be wrong. To decide which edit log is correct, see " + string(remedy.Diverged)
 	// adviceChooseNamespace is the advice for nodes with different namespaces, none of which has a majority.
-	adviceChooseNamespace = "which namespace is in the NameNodes' VERSION files? See " + string(remedy.OtherCluster)
+	adviceChooseNamespace = "check which namespace is in the NameNodes' VERSION files. See " + string(remedy.OtherCluster)
 )
 
 // adviceOverlap is the advice for two segments on one node that share txids. A repair cannot choose between them by
 // itself.
-const adviceOverlap = "'journalnode status', with all nodes running: it shows which edits conflict"
+const adviceOverlap = "with all nodes running, run 'journalnode status' to see which edits conflict"
 
 func (r *Report) addOverlap(where string, o *storage.Overlap) {
 	_, overwritten := o.Ranges()

@@ -87,7 +87,7 @@ func (p *plan) build(ctx context.Context) {
 	if version != nil {
 		// Write VERSION only after the vote is revoked, so that the node never votes with another cluster's epochs.
 		p.addf(func(m *offline.Dir) error { return m.SetVersion(*version) },
-			"write VERSION with %s: the edits belong to this journal", *version)
+			"write a VERSION file with %s, because the segments in this directory belong to this journal", *version)
 	}
 	p.planCommitted(decision)
 	// Remove the oldest conflicting segment last, so that the conflict is still detected after an interruption.
@@ -144,7 +144,8 @@ func (p *plan) planEpochs(decision quorum.RepairPlan) {
 	}
 	for _, r := range p.dir.Records {
 		if r.Err != nil && decision.WipeReason == "" {
-			p.addf(func(m *offline.Dir) error { return m.RemoveRecord(r.Start) }, "remove paxos/%d: its segment is finalized", r.Start)
+			p.addf(func(m *offline.Dir) error { return m.RemoveRecord(r.Start) },
+				"remove the corrupt recovery record paxos/%d: its segment is finalized", r.Start)
 		}
 	}
 	if decision.Promise > p.dir.Promised {
@@ -175,7 +176,7 @@ func (p *plan) committed() storage.TxID {
 // operator must do next.
 func (p *plan) planVote(decision quorum.RepairPlan) {
 	const checkAgain = "start the node, and run 'journalnode fsck'"
-	const needed = "no NameNode can start without this node's vote, but %v"
+	const needed = "no NameNode can start unless this node takes part in failovers, but %v"
 	p.next = []string{"start gojn on this directory, not the Java JournalNode, which would take part in failovers too early"}
 	switch decision.Vote {
 	case quorum.StillVotes:
@@ -184,8 +185,8 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 			p.next = []string{checkAgain}
 		}
 	case quorum.RestoredByWriter:
-		p.next = append(p.next, "run 'journalnode fsck' when all nodes are up. If it finds nothing, this node votes again when a NameNode "+
-			"starts, or after 'hdfs dfsadmin -rollEdits'")
+		p.next = append(p.next, "run 'journalnode fsck' when all nodes are up. If it reports no problems, this node takes part in "+
+			"failovers again when a NameNode starts, or after 'hdfs dfsadmin -rollEdits'")
 	case quorum.NotWithdrawnByRepair:
 		others := quorum.Others{Nodes: p.view.size}
 		for _, n := range p.view.neighbors {
@@ -193,7 +194,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		}
 		_, remedy := others.VoteRemedy(p.dir.report.Journal)
 		p.next = nil
-		p.refusef(storage.Range{}, remedy, "this node does not vote, and too few nodes vote to form a majority")
+		p.refusef(storage.Range{}, remedy, "this node takes no part in failovers, and the remaining nodes are too few for a majority")
 	case quorum.PeerUnavailable:
 		p.refusef(storage.Range{}, "start this node; then start or repair the unavailable node, and run 'journalnode fsck'. "+
 			"If that node is permanently lost, --accept-loss gives up the edits that only it has", needed, decision.Why)
@@ -205,20 +206,21 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		p.planFinalizeTail(decision)
 		restoreVote := func(m *offline.Dir) error {
 			if !p.canRestoreVote() {
-				p.refusef(storage.Range{}, "fix the cause, and run the command again", "this node does not vote while it lacks a segment")
+				p.refusef(storage.Range{}, "fix the cause, and run the command again",
+					"this node takes no part in failovers while it lacks a segment")
 				return nil
 			}
 			p.next = []string{checkAgain}
 			if p.facts.PotentialVoters()+1 >= p.view.majority() {
-				p.next = append(p.next, "if that finds nothing, start a NameNode")
+				p.next = append(p.next, "if fsck reports no problems, start a NameNode")
 			}
 			if err := m.SetPromise(decision.Fence); err != nil {
 				return err
 			}
 			return m.GrantVote(time.Now().UTC().Format(time.RFC3339) + " journalnode fsck --repair")
 		}
-		p.addf(restoreVote, "set last-promised-epoch to %d and let this node vote again: "+
-			"it has all edits, and too few other nodes vote to form a majority", decision.Fence)
+		p.addf(restoreVote, "set last-promised-epoch to %d and let this node take part in failovers again: "+
+			"it has all edits, and the other nodes cannot form a majority without it", decision.Fence)
 	}
 }
 

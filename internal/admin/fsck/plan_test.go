@@ -352,15 +352,16 @@ func TestPlan_ReplacesShortSegment(t *testing.T) {
 func TestPlan_Tail(t *testing.T) {
 	runPlans(t, false, map[string]planCase{
 		"filled":                  {own: "1-5 6+10!8", others: "1-5 6+9, 1-5", acceptLoss: true, want: "1-5 6+10"},
-		"no copy":                 {own: "1-5 6+10!8", others: "1-5, 1-5", says: "no usable copy has"},
+		"no copy":                 {own: "1-5 6+10!8", others: "1-5, 1-5", says: "no other copy can replace"},
 		"no copy, accepted":       {own: "1-5 6+10!8", others: "1-5, 1-5", acceptLoss: true, want: "wiped 1-5 6+10!8"},
-		"a copy that contradicts": {own: "1-5 6+10!8", others: "1-5 6+10, 1-5 6+10~9", says: "no usable copy has"},
-		"a later segment":         {own: "1-5 6+10!8", others: "1-5 11+12, 1-5", says: "no usable copy has"},
-		"which is not sent":       {own: "1-5 6+10!8", others: "1-5 11+12?, 1-5", says: "no usable copy has"},
+		"a copy that contradicts": {own: "1-5 6+10!8", others: "1-5 6+10, 1-5 6+10~9", says: "no other copy can replace"},
+		"a later segment":         {own: "1-5 6+10!8", others: "1-5 11+12, 1-5", says: "no other copy can replace"},
+		"which is not sent":       {own: "1-5 6+10!8", others: "1-5 11+12?, 1-5", says: "no other copy can replace"},
 
 		"a damaged committed txid": {own: "bad=committed-txid 1-5 6+8", others: ",", want: "1-5 6+8 c=5", says: "the last txid before"},
-		"a damaged record":         {own: noWriter + "bad=paxos/1 1-5", others: "1-5, 1-5", want: "wiped 1-5", saysNot: "remove paxos"},
-		"it went back":             {own: "1-5", others: "wiped, 1-5 6-10 c=10", want: "back 1-5 6-10", says: "has lost committed edits or a promised epoch"},
+		"a damaged record": {own: noWriter + "bad=paxos/1 1-5", others: "1-5, 1-5", want: "wiped 1-5",
+			saysNot: "recovery record paxos"},
+		"it went back": {own: "1-5", others: "wiped, 1-5 6-10 c=10", want: "back 1-5 6-10", says: "has lost committed edits or a promised epoch"},
 
 		"the longest":           {own: noWriter + "1-5 6+8", others: "1-5 6+10, wiped", want: "back 1-5 6-10", says: "start a NameNode", saysNot: "GIVE UP"},
 		"with its holes filled": {own: noWriter + "1-5 6+10!8", others: "1-5 6+9, wiped", want: "back 1-5 6-10"},
@@ -368,9 +369,9 @@ func TestPlan_Tail(t *testing.T) {
 		"none":                  {own: noWriter + "1-5 6+5", others: "wiped, wiped", want: "back 1-5 6+5"},
 		"none that can be read": {own: noWriter + "1-5 6+6!6", others: "wiped, wiped", acceptLoss: true, want: "back 1-5"},
 		"a hole": {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", want: "wiped 1-5 6+10!8",
-			says: "no usable copy has"},
+			says: "no other copy can replace"},
 		"a hole, accepted": {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", acceptLoss: true, want: "back 1-5 6-10!8",
-			says: "with all transactions found in any copy, and GIVE UP the rest"},
+			says: "with all transactions found in any copy, and GIVE UP any transactions"},
 		"a NameNode has more":       {own: noWriter + "1-5 6+8", others: "wiped, wiped", from: "6+10", want: "back 1-5 6-8"},
 		"only a NameNode has it":    {own: noWriter + "1-5", others: "wiped, wiped", from: "6+10", acceptLoss: true, want: "back 1-5 6-10"},
 		"after an older open one":   {own: noWriter + "1-5 6+14", others: "6-10 11+12, wiped", want: "back 1-5 6-10 11-12"},
@@ -417,9 +418,9 @@ func TestPlan_Version(t *testing.T) {
 		"not that of another":         {own: lost, others: "ns=5, down", from: "ctime=-1 1-5", want: "ctime=-1 1-5"},
 		"the NameNode's layout":       {own: lost, others: "1-5, 1-5", from: "layout=-64", want: "layout=-64 1-5"},
 		"nobody answers":              {own: lost, others: "down, down", says: "no other node responds"},
-		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "VERSION of this journal: b: "},
+		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "VERSION file for this journal: b: "},
 		"the others disagree":         {own: lost, others: "ns=5, 1-5", says: "the other nodes have different namespaces"},
-		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "no finalized segment has an operation in common"},
+		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "segments have no operation in common"},
 		"other edits":                 {own: lost, others: "1-5~2, 1-5~2", says: "conflicts with"},
 	})
 }

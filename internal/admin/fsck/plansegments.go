@@ -177,9 +177,11 @@ func (p *plan) fetch(ctx context.Context, m *offline.Dir, r storage.Range, local
 	mismatch := checkCanReplace(ctx, all, p.shortVersions[r])
 	switch {
 	case mismatch != nil:
-		p.refusef(r, "specify the NameNode that wrote the next segment with --from; or "+adviceChooseHistory, "%v", mismatch)
+		p.refusef(r, "specify the directory of the NameNode that wrote the next segment with --from; or "+adviceChooseHistory,
+			"%v", mismatch)
 	case c.conflict != nil:
-		p.refusef(r, quotedCommand("edits diff NODE", p.dir.root)+"; if the corrupt file is wrong, --accept-loss replaces it",
+		p.refusef(r, "compare the copies with "+quotedCommand("edits diff NODE", p.dir.root)+
+			"; if the corrupt file is wrong, --accept-loss replaces it",
 			"%v", c.conflict)
 	case write == nil && len(local) > 0:
 		return nil
@@ -270,7 +272,7 @@ func (p *plan) findTail(ctx context.Context) {
 			if write, last := p.tailComparison.mergeFrom(i, storage.InvalidTxID); write != nil {
 				c.Last = last
 			} else {
-				c.Damage = fmt.Errorf("no usable copy has the edits that are corrupt in the copy from %s: %w", h, h.scanErr)
+				c.Damage = fmt.Errorf("the copy from %s has corrupt edits that no other copy can replace: %w", h, h.scanErr)
 			}
 		}
 		p.facts.Tail.Copies = append(p.facts.Tail.Copies, c)
@@ -305,7 +307,7 @@ func (p *plan) planTailRepair() {
 			"repair the corrupt regions of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
 		p.refusef(storage.Range{}, "start all nodes and a NameNode, which truncates a partly written batch. If that does not help, see "+
-			string(remedy.LastEdits), "no usable copy has the edits that are corrupt in %s", open.Name)
+			string(remedy.LastEdits), "%s has corrupt edits that no other copy can replace", open.Name)
 	}
 }
 
@@ -323,7 +325,7 @@ func (p *plan) planFinalizeTail(decision quorum.RepairPlan) {
 	write := p.tailComparison.mergeIntact(decision.End)
 	text := fmt.Sprintf("finalize %s with all transactions found in any copy", s.Name)
 	if decision.Why != nil {
-		text += fmt.Sprintf(", and GIVE UP the rest: %v", decision.Why)
+		text += fmt.Sprintf(", and GIVE UP any transactions that could not be recovered: %v", decision.Why)
 	}
 	if write == nil {
 		write = p.tail.longest().writeUnchanged

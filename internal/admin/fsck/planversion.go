@@ -31,18 +31,18 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	info, witnesses, err := p.journalVersion(ctx)
 	if err != nil {
 		p.cancelf("start the other nodes; or add --from with a NameNode's directory",
-			"cannot determine the correct VERSION of this journal: %v", err)
+			"cannot determine the correct VERSION file for this journal: %v", err)
 		return nil, false
 	}
 	_, sharedHistory, err := compareSources(ctx, p.localSource(), witnesses...)
 	if err == nil && !sharedHistory {
-		err = errors.New("no finalized segment has an operation in common with another copy")
+		err = errors.New("its finalized segments have no operation in common with another node or a --from path")
 	}
 	switch {
 	case err == nil:
 		d.Info = info
 		if overruled { // the epochs may also have come from the other cluster
-			p.facts.Foreign = "this node had another cluster's VERSION"
+			p.facts.Foreign = "this node had another cluster's VERSION file"
 		}
 		return &info, true
 	case p.AcceptLoss:

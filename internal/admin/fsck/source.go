@@ -53,8 +53,8 @@ func OpenPath(path string) (Source, error) {
 	}
 	f.info, err = storage.ReadNameNodeVersion(f.fs, f.dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s has no VERSION, which identifies the namespace of these edits: "+
-			"copy the NameNode's VERSION with them", f.dir)
+		return nil, fmt.Errorf("%s has no VERSION file, which identifies the namespace of these edits: "+
+			"copy the NameNode's VERSION file along with the edits", f.dir)
 	}
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func OpenPath(path string) (Source, error) {
 		}
 	}
 	if err == nil && f.explicitFile && len(f.segments) == 0 {
-		err = fmt.Errorf("%s does not have a segment's name, such as %s", path, storage.FinalizedName(1, 2))
+		err = fmt.Errorf("%s is not named like a segment file, such as %s", path, storage.FinalizedName(1, 2))
 	}
 	sortSegments(f.segments)
 	var names []string
@@ -142,7 +142,7 @@ func writeTempFile(fsys vfs.FS, fill func(io.Writer) error) (vfs.File, int64, er
 	file, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		//nolint:errorlint // a wrapped fs.ErrNotExist would suggest that the source lacks the segment
-		return nil, 0, fmt.Errorf("cannot create a temporary file for a segment, set TMPDIR: %v", err)
+		return nil, 0, fmt.Errorf("cannot create a temporary file for a segment (set TMPDIR to a writable directory): %v", err)
 	}
 	if err := fsys.Remove(name); err != nil {
 		return nil, 0, errors.Join(err, file.Close())

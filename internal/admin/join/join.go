@@ -63,7 +63,8 @@ func (p *Plan) fill(ctx context.Context, local *admin.Local, progress admin.Prog
 	result, err := local.Fetch(ctx, p.quorum, progress, log)
 	p.Fetched = result.Synced
 	if left := result.Missing + result.Disputed; err == nil && left > 0 {
-		err = fmt.Errorf("no node sent a good copy of %d of the segments: run 'journalnode fsck', then run this command again", left)
+		err = fmt.Errorf("%d of the segments could not be downloaded intact from any node: "+
+			"run 'journalnode fsck', then run this command again", left)
 	}
 	return err
 }
@@ -120,7 +121,7 @@ func (p *Plan) update(d diagnose.Diagnosis) bool {
 	case p.cluster.Settings.Sync.Enabled:
 		p.Next = "wait while the node downloads txids " + admin.FormatRanges(self.Gaps)
 	default:
-		p.Next = "txids " + admin.FormatRanges(self.Gaps) + " stay on other nodes only, unless dfs.journalnode.enable.sync is true"
+		p.Next = "txids " + admin.FormatRanges(self.Gaps) + " will not be copied to this node unless dfs.journalnode.enable.sync is true"
 		return true
 	}
 	return false

@@ -99,12 +99,13 @@ func (p *Plan) decide(ctx context.Context) error {
 	dirExists := err == nil
 	switch {
 	case len(here.Problems) > 0:
-		return fmt.Errorf("%w; the directory may have edits that no other node has: repair it, or move it away", here.Problems[0])
+		return fmt.Errorf("%w; the directory may have edits that no other node has: "+
+			"repair the directory, or move it away", here.Problems[0])
 	case !p.Format && admin.NamespaceOf(here.Info) != p.Namespace:
 		return fmt.Errorf("%s has %s, but the other nodes have %s: correct the configuration, or move the directory away",
 			p.Dir, admin.NamespaceOf(here.Info), p.Namespace)
 	case p.self.Kind == admin.Java && p.self.VotingState() != quorum.VotesWithEdits:
-		return errors.New("this is a Java JournalNode, which would vote before it has the last edits: " +
+		return errors.New("this is a Java JournalNode, which would take part in failovers before it has the latest edits: " +
 			"run gojn here until the node has joined the quorum")
 	case p.Format && p.self.Reachable && (dirExists || p.self.Formatted):
 		return fmt.Errorf("the running node has the emptied directory %s open: first %s", p.Dir, fault.StopSafely)
@@ -129,7 +130,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 		switch {
 		case n.Error != "":
 			unknown = fmt.Errorf("%s may be the only node with some edits, and cannot be reached (%s): "+
-				"start it first, even if it is new", n.Address, n.Error)
+				"start that node first, even if it is new", n.Address, n.Error)
 		case n.Formatted && !n.Listed:
 			unknown = fmt.Errorf("%s: %w", n.Address, admin.ErrNotListed)
 		default:
@@ -160,7 +161,7 @@ func (p *Plan) findNamespace(ctx context.Context, others []admin.Node) error {
 		info, err := p.cluster.StorageInfo(ctx, n, p.quorum.Journal)
 		switch {
 		case err != nil:
-			return fmt.Errorf("the namespace of %s is not known: %w", n.Address, err)
+			return fmt.Errorf("cannot determine the namespace of %s: %w", n.Address, err)
 		case from != "" && (admin.NamespaceOf(info) != p.Namespace || info.CTime != p.info.CTime):
 			return fmt.Errorf("the nodes disagree: %s has %s, %s has %s", from, p.info, n.Address, info)
 		}
@@ -184,7 +185,8 @@ func checkDir(fsys vfs.FS, dir string) error {
 	err := owner.Check(fsys, edits)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		return fmt.Errorf("%s does not exist: mount its disk and create it for the node's user, or start the node, which creates it", edits)
+		return fmt.Errorf("%s does not exist: mount its disk and create the directory for the node's user, "+
+			"or start the node, which creates it", edits)
 	case os.Geteuid() == 0:
 		return err
 	}

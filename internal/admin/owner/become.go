@@ -36,7 +36,7 @@ func Become(dirs ...string) error {
 		return fmt.Errorf("cannot act as user id %d, who owns %s (%w): run the command as that user", o.uid, o.path, err)
 	}
 	if syscall.Setuid(rootUID) == nil { // The securebits can make a process keep its capabilities.
-		return fmt.Errorf("cannot give up root's rights: run the command as user id %d, who owns %s", o.uid, o.path)
+		return fmt.Errorf("cannot drop root privileges: run the command as user id %d, who owns %s", o.uid, o.path)
 	}
 	if vfs.OS().Access(os.TempDir()) != nil { // The directory is private to root, as with pam_tmpdir.
 		return os.Unsetenv("TMPDIR")

@@ -63,8 +63,8 @@ func ownerOf(dir string) (owned, error) {
 	}
 	for _, link := range links {
 		if link.uid != rootUID && link.uid != target.uid {
-			return target, fmt.Errorf("the symbolic link %s of user id %d leads to %s of user id %d: correct the link or its owner, or "+
-				"run the command as the node's user", link.path, link.uid, target.path, target.uid)
+			return target, fmt.Errorf("the symbolic link %s (owner: user id %d) points to %s (owner: user id %d): "+
+				"correct the link or its owner, or run the command as the node's user", link.path, link.uid, target.path, target.uid)
 		}
 	}
 	return target, nil

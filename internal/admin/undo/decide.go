@@ -32,7 +32,7 @@ func (u *journalUndo) decide(ctx context.Context) {
 		}
 		u.Nodes = nil
 		if u.Copy != "" {
-			u.Refused = "no reachable node has the copy " + u.Copy
+			u.Refused = "no reachable node has the journal copy " + u.Copy
 		}
 		return
 	}
@@ -88,7 +88,7 @@ func (u *journalUndo) explainNoMajority() string {
 	case slices.Contains(u.plan.States, quorum.ContinuedAfterFormat):
 		text += ". The NameNode that was active continued to write after the format, so only its own directory has all edits"
 	}
-	return text + ". Which NameNode has all edits? See " + string(remedy.Reinitialize)
+	return text + ". Find out which NameNode has all edits, and see " + string(remedy.Reinitialize)
 }
 
 // runningNameNodes describes the NameNodes that must be stopped first, and adds a note for any whose state is unknown.
@@ -132,7 +132,7 @@ func (u *journalUndo) nextSteps() (steps []string) {
 	if u.Undo != nil && !u.DryRun {
 		steps = append(steps, "start this node ("+startNode+")")
 		if u.Undo.Wiped {
-			steps[0] += "; if it is a Java JournalNode, only after a NameNode has become active"
+			steps[0] += "; if it is a Java JournalNode, start it only after a NameNode has become active"
 		}
 	}
 	command := "journalnode undo-format"
@@ -154,7 +154,7 @@ func (u *journalUndo) nextSteps() (steps []string) {
 			steps = append(steps, step)
 		case n.java:
 			last = append(last, fmt.Sprintf("on %s: %s, run '%s', and start the Java JournalNode only after a NameNode has become "+
-				"active: it would vote without the edits", n.Address, fault.StopSafely, command))
+				"active: it would otherwise take part in a failover without the edits", n.Address, fault.StopSafely, command))
 		case n.State == quorum.IsSilent:
 			last = append(last, fmt.Sprintf("on %s, unless already done there: run '%s' before the node is started again",
 				n.Address, command))
@@ -164,7 +164,7 @@ func (u *journalUndo) nextSteps() (steps []string) {
 	}
 	steps = append(steps, last...)
 	steps = append(steps, "then start a NameNode whose own directory was not formatted, and let it become active. "+
-		"Was another NameNode formatted, or has it run with the new journal? See "+string(remedy.Bootstrap))
+		"If another NameNode was formatted or has run with the new journal, see "+string(remedy.Bootstrap))
 	restart := remedy.RestartBackup
-	return append(steps, fmt.Sprintf("last, on %s: '%s', as %s", restart.On, restart.Command, restart.Note))
+	return append(steps, fmt.Sprintf("last, on %s: run '%s', as %s", restart.On, restart.Command, restart.Note))
 }

@@ -153,7 +153,7 @@ func (u *journalUndo) run(ctx context.Context) (listed bool, err error) {
 		return true, err
 	}
 	if err := dir.Copies.UndoFormat(*u.Undo, u.By); err != nil {
-		return true, fmt.Errorf("%w; nothing is lost: run the command again when that is fixed", err)
+		return true, fmt.Errorf("%w; nothing is lost: run the command again after fixing the cause", err)
 	}
 	if kept := dir.Copies.Kept(); len(kept) > 0 {
 		newest := kept[len(kept)-1]
