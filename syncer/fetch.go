@@ -58,7 +58,7 @@ func (s *journalSyncer) fetchAll(
 	}
 	first, last := plan.Fetch[0].First, plan.Fetch[len(plan.Fetch)-1].Last
 	s.limitedLog.LogCause(slog.LevelInfo, "missing", storage.FinalizedName(first, last),
-		"segments are missing here, fetching them from other nodes", "segments", len(plan.Fetch), "first", first, "last", last)
+		"segments are missing on this node: fetching them from other nodes", "segments", len(plan.Fetch), "first", first, "last", last)
 	began := time.Now()
 	ctx, stop := context.WithCancelCause(outer)
 	defer stop(nil)
@@ -113,7 +113,7 @@ func (r *fetchRound) fetch(ctx context.Context, m journal.MissingSegment) {
 		case errors.Is(err, storage.ErrDisputed):
 			r.badCopies.Store(id, time.Now())
 			r.limitedLog.Log(slog.LevelError, "disputed "+from.peer.String()+name,
-				"another node's segment contradicts a file here, which is kept: see /health", args...)
+				"another node's segment contradicts a file here: the local file is kept; see /health", args...)
 		default:
 			from.failures.Add(1)
 			r.limitedLog.Log(slog.LevelWarn, "fetching "+from.peer.String(),
@@ -133,7 +133,7 @@ func (r *fetchRound) fetchFrom(ctx context.Context, m journal.MissingSegment, fr
 	defer func() {
 		r.changeStatus(func(st *Status) { st.Fetching-- })
 		if err := r.journal.EndSync(w); err != nil {
-			r.log.Warn("a download cannot be removed from edits.sync; the next start removes it", "name", w.Name, "error", err)
+			r.log.Warn("cannot remove a downloaded file from edits.sync; the node removes it at its next startup", "name", w.Name, "error", err)
 		}
 	}()
 	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)

@@ -39,7 +39,7 @@ func checkTask(ctx context.Context, j *journal.Journal, log *slog.Logger) *task 
 		}
 		if err := j.CheckServed(ctx); err != nil && ctx.Err() == nil {
 			limited.LogCause(slog.LevelWarn, "checking", err.Error(),
-				"a finalized segment is damaged, which cannot be recorded: trying again when it is read next", "error", err)
+				"a finalized segment is damaged, which cannot be recorded: trying again the next time the segment is read", "error", err)
 		}
 	}}
 }

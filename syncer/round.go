@@ -64,7 +64,7 @@ func (s *journalSyncer) syncTask(ctx context.Context) *task {
 		next.scheduleNext(time.Now(), failed, waitingFor, s.cfg.Interval)
 	}, cleanup: func() {
 		if err := s.journal.ClearSync(); err != nil {
-			s.log.Warn("the directory edits.sync cannot be removed; the next download removes what is left in it", "error", err)
+			s.log.Warn("cannot remove the edits.sync directory; the next download cleans up the leftover files", "error", err)
 		}
 	}}
 }
@@ -82,7 +82,7 @@ type source struct {
 func (s *journalSyncer) round(ctx context.Context) (waitingFor storage.TxID, err error) {
 	if err := s.journal.DropMissing(); err != nil {
 		s.limitedLog.LogCause(slog.LevelWarn, "listing", err.Error(), "the directory of the segments cannot be read: "+
-			"those whose files were removed are not fetched again, other missing ones are", "error", err)
+			"deleted segment files cannot be detected, but other missing segments are still fetched", "error", err)
 	} else {
 		s.limitedLog.Forget("listing")
 	}
@@ -267,6 +267,7 @@ func (s *journalSyncer) logUnfetched(plan journal.SyncPlan, sources []*source) {
 		from = append(from, sources[i].peer.String())
 	}
 	s.limitedLog.LogCause(slog.LevelError, "disputed", fmt.Sprint(m.SegmentRange),
-		"segments of other nodes contradict each other, or one in progress or damaged here: they are not fetched; compare the nodes' files",
+		"segments of other nodes contradict each other or a local in-progress or damaged segment, "+
+			"and are not fetched: compare the nodes' files",
 		"segments", len(plan.Disputed), "first", m.First, "last", m.Last, "peers", from)
 }

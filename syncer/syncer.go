@@ -100,7 +100,7 @@ func (s *Syncer) Run(ctx context.Context) {
 	configured, errs := s.cfg.Peers.Journals()
 	for _, err := range errs {
 		s.cfg.Logger.Warn(
-			"not all other JournalNodes are known: correct the key, else segments that are missing here are not fetched from them",
+			"not all other JournalNodes are known: correct the configuration so that missing segments can be fetched from every node",
 			"error", err)
 	}
 	if len(configured) == 0 {

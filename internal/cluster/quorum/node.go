@@ -50,9 +50,9 @@ func (n Node) String() string {
 	text := fmt.Sprintf("%s: last promised epoch %d", n.Name, n.Promised)
 	switch {
 	case n.VotingState == Abstains:
-		text += ", does not vote"
+		text += ", takes no part in failovers"
 	case n.reportsWriter():
-		text += ", a NameNode has written there"
+		text += ", has been written to by a NameNode"
 	}
 	return text
 }
