@@ -95,7 +95,8 @@ func (l *loggerLevels) set(name string, level slog.Level) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, has := l.explicit[name]; !has && (len(l.explicit) >= maxLoggers || len(name) > maxNameLength) {
-		return fmt.Errorf("the name is longer than %d bytes, or %d loggers already have a level: restart the node to reset them",
+		return fmt.Errorf(
+			"the logger name is longer than %d bytes, or %d loggers already have a level: restart the node to reset the levels",
 			maxNameLength, maxLoggers)
 	}
 	l.explicit[name] = level

@@ -129,7 +129,7 @@ func startQueue(a Appender, stderr io.Writer) *queue {
 	return newQueue(w, onError, func(lines int) []byte {
 		var text bytes.Buffer
 		log := slog.New(newFormatHandler(a, &text))
-		log.Error("log lines were dropped: the disk or the reader of the log was too slow", "lines", lines)
+		log.Error("log lines were dropped: the log's disk or the process that reads the log was too slow", "lines", lines)
 		return text.Bytes()
 	})
 }

@@ -65,7 +65,7 @@ func lookUp(uid int) (User, error) {
 	if u, err := user.Current(); err == nil { // as a last resort, this uses $USER and $HOME
 		return User{u.Username, u.HomeDir}, nil
 	}
-	return User{}, fmt.Errorf("the user with the id %d has no name", uid)
+	return User{}, fmt.Errorf("cannot find a user name for UID %d", uid)
 }
 
 // commandOutput runs a command and returns its trimmed standard output, or "" if the command fails.

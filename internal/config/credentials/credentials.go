@@ -37,7 +37,7 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("the credential provider %s: %v", e.Provider, e.Err)
+	return fmt.Sprintf("cannot use the credential provider %s: %v", e.Provider, e.Err)
 }
 
 // Unwrap returns the cause.
@@ -90,7 +90,7 @@ func (p *Providers) Password(alias string) (password string, found bool, err err
 	for _, s := range p.stores {
 		password, found, err = keystore.Secret(s.data, p.password, alias)
 		if errors.Is(err, keystore.ErrPassword) {
-			err = fmt.Errorf("%w; the password is %s", err, p.passwordSource)
+			err = fmt.Errorf("%w; the password tried was %s", err, p.passwordSource)
 		}
 		if err != nil {
 			return "", false, &Error{Provider: s.provider, Err: err}

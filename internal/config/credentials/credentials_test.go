@@ -49,13 +49,13 @@ func TestStorePasswordSources(t *testing.T) {
 	}
 	for name, c := range map[string]struct{ env, file, provider, want string }{
 		"the environment":         {"credpass", "bad", "/s.jceks", ""},
-		"an empty one counts too": {"empty", "good", "/s.jceks", "the password is taken from the environment variable HADOOP_CREDSTORE_PASSWORD"},
+		"an empty one counts too": {"empty", "good", "/s.jceks", "tried was taken from the environment variable HADOOP_CREDSTORE_PASSWORD"},
 		"a file":                  {"", "good", "/s.jceks", ""},
 		"a file by its path":      {"", "/etc/good", "/s.jceks", ""},
-		"another one's file":      {"", "bad", "/s.jceks", "is taken from the file /conf/bad"},
-		"a file that is missing":  {"", "gone", "/s.jceks", "is the default, 'none', since there is no file gone"},
+		"another one's file":      {"", "bad", "/s.jceks", "was taken from the file /conf/bad"},
+		"a file that is missing":  {"", "gone", "/s.jceks", "was the default, 'none', since there is no file gone"},
 		"a file that is closed":   {"", "secret", "/s.jceks", "its password file cannot be read: permission denied"},
-		"nothing":                 {"", "", "/s.jceks", "is the default, 'none'"},
+		"nothing":                 {"", "", "/s.jceks", "was the default, 'none'"},
 		"no store":                {"credpass", "", "/garbage", "not a JCEKS keystore"},
 		"a store that is closed":  {"credpass", "", "/secret.jceks", "its file cannot be read: permission denied"},
 	} {

@@ -122,14 +122,14 @@ func (r *reader) httpsServer(policy HTTPPolicy) HTTPSServer {
 	if f == nil {
 		reason := "there is no such file in the configuration directory (" + r.options.ConfDir + ")"
 		if r.options.ConfDir == "" {
-			reason = "there is no such file: no configuration directory is given"
+			reason = "cannot find this file because no configuration directory is given"
 		}
 		const remedy = "put the file in the configuration directory, and set this key to its name without a path"
 		r.rejectInvalid(serverResource.Name, serverResource.read(r), reason, remedy, nil)
 		return s
 	}
 	s.KeyStore = f.store("server.keystore")
-	f.checkKeyStore(s.KeyStore, "HTTPS needs it")
+	f.checkKeyStore(s.KeyStore, "set this key to the keystore's path, which HTTPS requires")
 	s.TrustStore = f.store("server.truststore")
 	versions := tlsProtocols.read(r)
 	s.CipherSuites = f.cipherSuites(&versions)
@@ -155,7 +155,7 @@ func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 	c.TrustStore = f.store("client.truststore")
 	if requireClientCert.read(r) {
 		c.KeyStore = f.store("client.keystore")
-		f.checkKeyStore(c.KeyStore, requireClientCert.Name+" needs it")
+		f.checkKeyStore(c.KeyStore, "set this key to the client keystore's path, which "+requireClientCert.Name+" requires")
 	}
 	c.KeyReloadInterval = reloadInterval.instantiate("client").read(&f.reader)
 	c.TrustReloadInterval = c.KeyReloadInterval
@@ -171,7 +171,7 @@ func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 	if policy.HTTPS() {
 		r.errs = append(r.errs, f.errs...)
 	} else {
-		r.warnings = append(r.warnings, Warning{Text: "segments cannot be fetched by HTTPS: " + c.Problem})
+		r.warnings = append(r.warnings, Warning{Text: "segments cannot be downloaded from other nodes over HTTPS: " + c.Problem})
 	}
 	return c
 }
@@ -232,7 +232,8 @@ func (f *sslFile) cipherSuites(versions *tlsVersions) []uint16 {
 	}
 	if versions.min > versions.max {
 		value, _, _ := f.Trimmed(key.Name)
-		reason := unsupported.TLSVersions.Sprintf("leaves no cipher suite that gojn supports for the TLS versions in %s", tlsProtocols.Name)
+		reason := unsupported.TLSVersions.Sprintf("this value leaves no supported cipher suite for the TLS versions in %s",
+			tlsProtocols.Name)
 		const remedy = "allow at least one of TLS_ECDHE_.*_GCM_.*, TLS_ECDHE_.*_CHACHA20_.*, TLS_AES_.*"
 		f.rejectInvalid(key.Name, value, reason, remedy, nil)
 	}

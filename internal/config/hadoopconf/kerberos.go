@@ -147,10 +147,10 @@ func (r *reader) security() Security {
 	}
 	if s.Keytab.Value == "" {
 		r.rejectInvalid(s.Keytab.Key, "", "Running in secure mode, but config doesn't have a keytab for key: "+s.Keytab.Key,
-			"set it to the path of this node's keytab", nil)
+			"set this key to the path of this node's keytab", nil)
 	}
 	if s.Principal.Value == "" {
-		r.rejectInvalid(s.Principal.Key, "", "this node has no principal", "set it, as in jn/_HOST@EXAMPLE.COM", nil)
+		r.rejectInvalid(s.Principal.Key, "", "Kerberos requires a principal for this node", "set a value like jn/_HOST@EXAMPLE.COM", nil)
 	}
 	return s
 }
@@ -199,7 +199,7 @@ func (r *reader) principal(key typedKey[string]) Setting {
 		name = withPlaceholderRealm(name)
 	}
 	if err := checkPrincipal(name); err != nil && s.Value != "" {
-		r.rejectInvalid(s.Key, s.Value, err.Error(), "write it like service/_HOST@EXAMPLE.COM", err)
+		r.rejectInvalid(s.Key, s.Value, err.Error(), "use the form service/_HOST@EXAMPLE.COM", err)
 	}
 	return s
 }

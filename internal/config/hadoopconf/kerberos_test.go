@@ -109,7 +109,7 @@ func TestKey_Security(t *testing.T) {
 		}
 		for _, c := range []struct{ key, value, words string }{
 			{keyKeytab, "", "Running in secure mode, but config doesn't have a keytab for key: dfs.journalnode.keytab.file"},
-			{keyPrincipal, "", "no principal"},
+			{keyPrincipal, "", "requires a principal"},
 			{keyPrincipal, "jn/_HOST@", "the realm is missing"},
 			{keyPrincipal, "jn@X", "not of the form service/host@REALM"},
 			{keyPrincipal, "jn", "not of the form service/host@REALM"},

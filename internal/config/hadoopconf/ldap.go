@@ -256,7 +256,7 @@ func (l *ldapReader) directory(ruleBased bool) *LDAP {
 	if ruleBased {
 		d.Conversion = Conversion(strings.ToLower(ldapConversion.read(r)))
 		if !slices.Contains([]Conversion{NoConversion, ToUpper, ToLower}, d.Conversion) {
-			l.markUnusable(ldapConversion.Key, "unknown conversion rule", "set none, to_upper or to_lower")
+			l.markUnusable(ldapConversion.Key, "unknown case conversion rule", "set none, to_upper or to_lower")
 		}
 	}
 	if class := ldapFactory.read(r); class != ldapFactory.Default {

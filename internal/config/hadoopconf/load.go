@@ -131,7 +131,7 @@ func (o Options) load(release compat.Release) (*Configuration, error) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(overridden)) {
 		if old := overridden[key]; c.props[key].IsDefault() {
-			text := "overridden by " + string(HDFSDefault) + ", which Hadoop reads after core-site.xml; set it in hdfs-site.xml"
+			text := "overridden by " + string(HDFSDefault) + ", which Hadoop reads after core-site.xml; set this key in hdfs-site.xml"
 			c.warnings = append(c.warnings, Warning{Key: key, Value: old.Value, Source: old.location(), Text: text})
 		}
 	}
@@ -291,7 +291,7 @@ func readFile(name string) ([]byte, error) {
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
 	if err == nil && len(data) > maxFileSize {
-		err = fmt.Errorf("larger than %d bytes", maxFileSize)
+		err = fmt.Errorf("the file is larger than %d bytes", maxFileSize)
 	}
 	return data, err
 }

@@ -89,7 +89,7 @@ func (r *reader) log() Log {
 		dir = r.system["hadoop.log.dir"]
 	}
 	if dir == "" {
-		r.warn(rootLogger.Key, "no directory is known for the log file: the log goes to standard error; set hadoop.log.dir")
+		r.warn(rootLogger.Key, "no log directory is configured: the log goes to standard error; set hadoop.log.dir")
 		return l
 	}
 	l.File = logging.File{

@@ -50,8 +50,9 @@ func (r *reader) protection() (accepted, offered []string) {
 		}
 	}
 	if !slices.ContainsFunc(offered, func(level string) bool { return slices.Contains(accepted, level) }) {
-		r.warn(key.Key, "weaker than "+rpcProtection.Name+" allows: "+
-			"JournalNodes and commands with this configuration cannot call this node, as in Java; add one of that key's levels")
+		r.warn(key.Key, "this protection level is weaker than "+rpcProtection.Name+" allows: "+
+			"JournalNodes and commands with this configuration cannot call this node, as in Java; "+
+			"add a level that "+rpcProtection.Name+" lists")
 	}
 	return accepted, offered
 }

@@ -39,7 +39,7 @@ func (s *passwordReader) providerPassword(name string) (password string, found b
 func (s *passwordReader) clearTextPassword(key typedKey[string]) string {
 	password := key.read(&s.reader)
 	if password != "" && !clearTextFallback.read(&s.reader) {
-		s.warn(clearTextFallback.Key, key.Name+" is set in clear text, and is not used")
+		s.warn(clearTextFallback.Key, key.Name+" is ignored because clear-text passwords are disabled")
 		return ""
 	}
 	return password

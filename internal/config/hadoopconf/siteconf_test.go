@@ -154,7 +154,7 @@ func checkStartsLikeJava(t *testing.T, conf, java string) {
 		j, err := read(false)
 		switch {
 		case !strings.Contains(said[1], "/"): // Java's node would log in so, and then no client would talk to it
-			wantKeyError(t, err, "dfs.journalnode.kerberos.principal", "", "no principal", false)
+			wantKeyError(t, err, "dfs.journalnode.kerberos.principal", "", "requires a principal", false)
 		case err != nil:
 			t.Errorf("Java's node logs in, gojn: %v", err)
 		case strings.Replace(j.Security.Principal.Value, "_HOST", "localhost", 1) != said[1] || j.Security.Keytab.Value != said[2]:

@@ -71,7 +71,7 @@ func TestKey_CredentialProvider(t *testing.T) {
 
 	_, warnings, _ := hadoopconf.ReadJournalNode(mustLoad(t, hadoopconf.Options{Defines: definesWithEditsDir([]string{"ssl.client.truststore.location", "/t",
 		clearText, "false", "ssl.client.truststore.password", "clear"})}))
-	if text := fmt.Sprint(warnings); !strings.Contains(text, "ssl.client.truststore.password is set in clear text, and is not used") {
+	if text := fmt.Sprint(warnings); !strings.Contains(text, "ssl.client.truststore.password is ignored because clear-text passwords") {
 		t.Errorf("%v", warnings)
 	}
 	// In the site files it is for others: Java reads ssl-server.xml by itself.

@@ -251,7 +251,7 @@ func (r *reader) checkHTTPPrincipal(s Setting, needed bool) Setting {
 	if err == nil && !strings.HasPrefix(s.Value, "HTTP/") {
 		err = errors.New("the principal must begin with HTTP/, because clients request tickets for HTTP/host")
 	}
-	const remedy = "write it like HTTP/_HOST@EXAMPLE.COM"
+	const remedy = "use the form HTTP/_HOST@EXAMPLE.COM"
 	switch {
 	case err == nil:
 		return s

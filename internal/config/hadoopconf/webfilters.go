@@ -36,7 +36,7 @@ func (r *reader) webWithoutKerberos() (w WebAuthentication) {
 			w.StaticUser = r.staticUser()
 		case authenticationFilter, proxyUserFilter, hdfsFilter:
 			if r.handlerOf(httpAuthType) != simpleHandler {
-				const reason = "without Kerberos only simple is supported, so no client is an administrator"
+				const reason = "without Kerberos only the type 'simple' is supported, so no client is an administrator"
 				r.warnNoAdministrator(httpAuthType.Key, reason, "set simple")
 				return WebAuthentication{}
 			}
@@ -49,7 +49,7 @@ func (r *reader) webWithoutKerberos() (w WebAuthentication) {
 		}
 	}
 	if !w.TrustUserName {
-		const reason = "user.name in the URL is ignored, so no client is an administrator unless the static user is one"
+		const reason = "user.name in the URL is ignored, so all HTTP clients have only the static user's rights"
 		r.warnNoAdministrator(requiresAdmin.Key, reason, "add "+authenticationFilter+" to "+filterInitializers)
 		return w
 	}

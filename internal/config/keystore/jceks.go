@@ -25,7 +25,7 @@ const maxIterations = 5_000_000
 // password must protect both the store and the entry.
 func Secret(data []byte, password, alias string) (secret string, found bool, err error) {
 	if len(data) > MaxSize {
-		return "", false, fmt.Errorf("larger than %d bytes", MaxSize)
+		return "", false, fmt.Errorf("the file is larger than %d bytes", MaxSize)
 	}
 	if len(data) < 4+sha1.Size || binary.BigEndian.Uint32(data) != jceksMagic {
 		return "", false, wrongTypeError(data, "a JCEKS keystore")

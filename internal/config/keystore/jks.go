@@ -143,7 +143,7 @@ func readJKSTrusted(data []byte, password string) (list []*x509.Certificate, par
 		}
 		cert, err := parseCertificate(e.certificates[0])
 		if err != nil {
-			parseErrs = append(parseErrs, fmt.Errorf("the certificate '%s': %w", e.alias, err))
+			parseErrs = append(parseErrs, fmt.Errorf("cannot parse the certificate '%s': %w", e.alias, err))
 			continue
 		}
 		list = append(list, cert)

@@ -110,7 +110,7 @@ func ReadTrusted(data []byte, password string) (list []*x509.Certificate, parseE
 // for any other file and for a file larger than MaxSize.
 func isJKS(data []byte) (bool, error) {
 	if len(data) > MaxSize {
-		return false, fmt.Errorf("larger than %d bytes", MaxSize)
+		return false, fmt.Errorf("the file is larger than %d bytes", MaxSize)
 	}
 	switch _, kind := detectFormat(data); kind {
 	case "jks", "jceks":

@@ -78,7 +78,7 @@ func TestReadKeysErrors(t *testing.T) {
 		"JKS, a bit":            {damaged, "storepass", "keypass", "corrupt", true},
 		"JKS, half":             {readTestdata(t, "rsa.jks")[:1000], "storepass", "keypass", "truncated or has trailing data", false},
 		"PKCS12, password":      {readTestdata(t, "rsa.p12"), "no", "", "wrong password", true},
-		"PKCS12, key password":  {readTestdata(t, "rsa.p12"), "storepass", "keypass", "a key cannot be used: wrong password", true},
+		"PKCS12, key password":  {readTestdata(t, "rsa.p12"), "storepass", "keypass", "a private key cannot be used: wrong password", true},
 		"PKCS12, half":          {readTestdata(t, "rsa.p12")[:1000], "storepass", "", "corrupt or truncated", false},
 		"JKS without a key":     {readTestdata(t, "trust.jks"), "storepass", "", "no private key", false},
 		"PKCS12 without a key":  {readTestdata(t, "trust.p12"), "storepass", "", "no private key", false},

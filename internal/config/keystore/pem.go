@@ -28,7 +28,7 @@ func ReadPEMKey(certificates, key []byte) (tls.Certificate, error) {
 	if key == nil {
 		key = certificates
 	} else {
-		where = "the private key's file: "
+		where = "cannot use the private key file: "
 	}
 	private, err := parsePEMPrivateKey(key)
 	if err != nil {
@@ -57,7 +57,7 @@ func ReadPEMTrusted(data []byte) (list []*x509.Certificate, parseErrs []error, e
 		}
 		cert, err := parseCertificate(b.Bytes)
 		if err != nil {
-			parseErrs = append(parseErrs, fmt.Errorf("the certificate in block %d of the file: %w", i+1, err))
+			parseErrs = append(parseErrs, fmt.Errorf("cannot parse the certificate in block %d of the file: %w", i+1, err))
 			continue
 		}
 		list = append(list, cert)
@@ -106,7 +106,7 @@ func parsePEMPrivateKey(data []byte) (crypto.PrivateKey, error) {
 // pemBlocks returns all blocks of a PEM file. Unlike pem.Decode, it treats a malformed block as an error.
 func pemBlocks(data []byte) ([]*pem.Block, error) {
 	if len(data) > MaxSize {
-		return nil, fmt.Errorf("larger than %d bytes", MaxSize)
+		return nil, fmt.Errorf("the file is larger than %d bytes", MaxSize)
 	}
 	if _, kind := detectFormat(data); !IsPEM(kind) {
 		return nil, wrongTypeError(data, "a PEM file")

@@ -71,7 +71,7 @@ func TestReadPEMKey(t *testing.T) {
 		certificates, key []byte
 		want              string
 	}{
-		"encrypted":            {ecLeaf, readTestdata(t, "encrypted.pem"), "the private key's file: the private key is encrypted, which is not supported in PEM files; decrypt it into a separate file with: openssl pkey"},
+		"encrypted":            {ecLeaf, readTestdata(t, "encrypted.pem"), "the private key file: the private key is encrypted, which is not supported in PEM files; decrypt it into a separate file with: openssl pkey"},
 		"encrypted as of old":  {join(ecLeaf, readTestdata(t, "encrypted-traditional.pem")), nil, "openssl pkey"},
 		"no key":               {join(leaf, ca), nil, "expected one private key, but found 0; the file contains: CERTIFICATE, CERTIFICATE"},
 		"two keys":             {join(leaf, pkcs8, sec1), nil, "found 2"},
@@ -84,9 +84,9 @@ func TestReadPEMKey(t *testing.T) {
 		"JKS":                  {readTestdata(t, "rsa.jks"), nil, "the file is a JKS keystore, not a PEM file: set its type to jks"},
 		"PKCS12":               {readTestdata(t, "rsa.p12"), nil, "the file is a PKCS12 keystore, not a PEM file: set its type to pkcs12"},
 		"DER":                  {fromStore[0].Certificate[0], nil, "the file is a DER certificate, not a PEM file"},
-		"DER as key":           {leaf, fromStore[0].Certificate[0], "the private key's file: the file is a DER certificate"},
+		"DER as key":           {leaf, fromStore[0].Certificate[0], "the private key file: the file is a DER certificate"},
 		"an empty file":        {nil, nil, "the file is empty"},
-		"an empty file as key": {leaf, []byte{}, "the private key's file: the file is empty"},
+		"an empty file as key": {leaf, []byte{}, "the private key file: the file is empty"},
 		"without an end":       {make([]byte, MaxSize+1), nil, "larger"},
 	} {
 		if _, err := ReadPEMKey(c.certificates, c.key); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -240,7 +240,7 @@ func readPKCS12Keys(data []byte, password, keyPassword string) (keys []tls.Certi
 	for _, b := range s.keys {
 		key, keyErr := s.keyWithChain(b, keyPassword)
 		if keyErr != nil {
-			err = cmp.Or(err, fmt.Errorf("a key cannot be used: %w", keyErr))
+			err = cmp.Or(err, fmt.Errorf("a private key cannot be used: %w", keyErr))
 			continue
 		}
 		keys = append(keys, key)

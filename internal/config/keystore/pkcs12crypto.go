@@ -61,7 +61,7 @@ var (
 func checkIterations(n int) error {
 	if n < 1 || n > maxIterations {
 		return unsupported.StoreAlgorithm.Errorf(
-			"its password is hashed %d times, and at most %d are supported: the file may be corrupt", n, maxIterations)
+			"the store's password is hashed %d times, but at most %d are supported: the file may be corrupt", n, maxIterations)
 	}
 	return nil
 }

@@ -127,7 +127,7 @@ func TestLoadErrors(t *testing.T) {
 		"[realms]\nsecret = {":    "a brace is not closed",
 		"[realms]\n}":             "more braces are closed",
 		"include /not/there":      "line 1: open /not/there",
-		"[libdefaults]\npermitted_enctypes = des3-cbc-sha1 ": "permitted_enctypes names no encryption type that is supported",
+		"[libdefaults]\npermitted_enctypes = des3-cbc-sha1 ": "permitted_enctypes lists no supported encryption type",
 	} {
 		if _, err := load(t, text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%q: %v, want %q", text, err, want)

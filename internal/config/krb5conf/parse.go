@@ -122,7 +122,7 @@ func (f *lineCollector) readFile(path string) (string, error) {
 	// Charge an extra 1 KiB per file, so that the limit also bounds the number of empty files.
 	f.totalSize += len(b) + 1<<10
 	if f.totalSize > maxBytes {
-		return "", unsupported.FileSize.Errorf("%s: krb5.conf and what it includes are larger than %d bytes", path, maxBytes)
+		return "", unsupported.FileSize.Errorf("%s: krb5.conf and its included files total more than %d bytes", path, maxBytes)
 	}
 	return string(b), err
 }

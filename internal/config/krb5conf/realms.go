@@ -30,7 +30,7 @@ func (c *Config) KDCs(ctx context.Context, realm string) (list []string, err err
 	if strings.EqualFold(realm, c.fixed.Realm) {
 		written = c.fixed.KDCs
 	}
-	err = fmt.Errorf("krb5.conf names no KDC of the realm %s", realm)
+	err = fmt.Errorf("krb5.conf lists no KDC for the realm %s", realm)
 	if len(written) == 0 && c.usesDNS("dns_lookup_kdc", true) {
 		var dnsErr error
 		written, dnsErr = c.kdcsByDNS(ctx, realm)

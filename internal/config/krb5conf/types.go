@@ -97,7 +97,7 @@ func (c *Config) readTypes() (map[Use][]Type, error) {
 		}
 		if !slices.ContainsFunc(list, func(t Type) bool { return t != DES3 }) {
 			return nil, unsupported.EncryptionTypes.Errorf(
-				"%s names no encryption type that is supported: use an AES type or rc4-hmac", use)
+				"%s lists no supported encryption type: use an AES type or rc4-hmac", use)
 		}
 		lists[use] = list
 	}

@@ -25,7 +25,7 @@ func (b *budget) spend(text string, depth int) bool {
 	case depth > maxDepth:
 		b.err = fmt.Errorf("variables or included files have a circular reference, or are nested more than %d deep", maxDepth)
 	case b.spent > maxExpandedBytes:
-		b.err = fmt.Errorf("its values expand to more than %d MiB", maxExpandedBytes>>20)
+		b.err = fmt.Errorf("the file's values expand to more than %d MiB", maxExpandedBytes>>20)
 	}
 	return b.err == nil
 }

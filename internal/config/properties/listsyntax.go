@@ -75,7 +75,7 @@ func unescape(text string, isQuoted func(rune) bool) (string, error) {
 		case rest[1] == 'u':
 			unit, err := strconv.ParseUint(string(rest[2:unicodeLength]), 16, 16)
 			if err != nil {
-				return "", fmt.Errorf("%s is not a Unicode escape", string(rest[:unicodeLength]))
+				return "", fmt.Errorf("%s is not a valid Unicode escape", string(rest[:unicodeLength]))
 			}
 			r, length = rune(unit), unicodeLength
 		case controlEscapes[rest[1]] != 0:

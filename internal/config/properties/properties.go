@@ -44,7 +44,7 @@ func readText(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxFileSize {
-		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", path, maxFileSize)
+		return nil, fmt.Errorf("%s is not a regular file, or is larger than %d bytes", path, maxFileSize)
 	}
 	return os.ReadFile(path)
 }

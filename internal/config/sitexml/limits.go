@@ -42,7 +42,7 @@ func (u *usage) withInclusion(read func() error) error {
 	}
 	if u.depth == maxDepth {
 		return limitError(unsupported.FileSize.Sprintf(
-			"files and entities include each other more than %d deep (does a file include itself?)", maxDepth))
+			"includes and entities are nested more than %d deep (does a file include itself?)", maxDepth))
 	}
 	u.depth++
 	defer func() { u.depth-- }()

@@ -47,7 +47,7 @@ func (e *Error) Error() string {
 	}
 	remedy := "correct the file or remove it"
 	if _, unreadable := errors.AsType[*fs.PathError](e.Err); unreadable {
-		remedy = "check that it exists, and that this user may read it"
+		remedy = "check that the file exists and that this user may read it"
 	}
 	text := fmt.Sprintf("configuration file %s: %v; %s", where, e.Err, remedy)
 	return strings.NewReplacer("\n", " ", "\r", " ").Replace(text)

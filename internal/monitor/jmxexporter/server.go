@@ -118,11 +118,11 @@ func parseTLS(n *yaml.Node, system map[string]string, log *slog.Logger) (*tls.Co
 	case conf.KeyStore.Location == "":
 		return nil, errors.New(path + ".keyStore.filename is not set")
 	case s.Mutual && conf.TrustStore.Location == "":
-		return nil, errors.New(path + ".trustStore.filename is not set, which mutualTLS needs")
+		return nil, errors.New(path + ".trustStore.filename is not set, but mutualTLS requires a truststore")
 	}
 	config, err := ssl.Server(conf)
 	if bad, ok := errors.AsType[*ssl.StoreError](err); ok {
-		return nil, fmt.Errorf("%s: %s: %w", path, bad.Location, err)
+		return nil, fmt.Errorf("%s: cannot load %s: %w", path, bad.Location, err)
 	}
 	if err != nil {
 		return nil, err

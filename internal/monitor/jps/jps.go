@@ -64,7 +64,7 @@ func inBackground(work func(stop <-chan struct{})) func() {
 func userName() (string, error) {
 	name, err := exec.Command("id", "-un").Output()
 	if err != nil {
-		return "", fmt.Errorf("'id -un' finds no name for the user with the id %d: %w", os.Geteuid(), err)
+		return "", fmt.Errorf("'id -un' cannot find a user name for UID %d: %w", os.Geteuid(), err)
 	}
 	return strings.TrimSpace(string(name)), nil
 }

@@ -34,7 +34,7 @@ func AgentWarning(option string) string {
 	name, _, _ := strings.Cut(option, "=")
 	if strings.HasPrefix(name, "-javaagent:") {
 		return unsupported.JVMAgents.Sprintf("%s has no effect, as gojn does not run on a JVM: "+
-			"read /metrics or /jmx on the HTTP port; if it is jmx_exporter, set gojn.jmx.exporter", name)
+			"read /metrics or /jmx on the HTTP port; if the agent is jmx_exporter, set gojn.jmx.exporter", name)
 	}
 	return unsupported.JVMAgents.Sprintf("%s has no effect, as gojn does not run on a JVM: "+
 		"use /stacks on the HTTP port for a thread dump, and /metrics for timings", name)

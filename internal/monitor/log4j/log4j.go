@@ -184,7 +184,7 @@ func (f *file) config(format logging.Format) (c logging.Config, names []string) 
 			}
 		}
 		if len(names) == 0 {
-			f.warnf("the root logger has no console or file appender that is supported: the log goes to standard error")
+			f.warnf("the root logger has no supported console or file appender: the log goes to standard error")
 			names = []string{""}
 			appenders = []logging.Appender{{Format: format}}
 		}

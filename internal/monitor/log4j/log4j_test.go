@@ -144,7 +144,7 @@ func TestWarnings(t *testing.T) {
 			"\nlog4j.logger.org=LOUD", enableLog4j + scriptDefines, []string{"%Y in the pattern", "option append", "cannot be read", "level LOUD"}},
 		{"another layout", stockProperties + rfa + "layout=a.JSON", enableLog4j + scriptDefines, []string{"layout 'a.JSON'"}},
 		{"weeks", stockProperties + "log4j.appender.DRFA.DatePattern=.yyyy-ww", enableLog4j + scriptDefines + "hadoop.root.logger=INFO,DRFA", []string{"field ww in the DatePattern"}},
-		{"no appender", stockProperties + "log4j.appender.K=a.Kafka", enableLog4j + "hadoop.root.logger=INFO,K", []string{"no console or file appender", "appender K (a.Kafka)"}},
+		{"no appender", stockProperties + "log4j.appender.K=a.Kafka", enableLog4j + "hadoop.root.logger=INFO,K", []string{"no supported console or file appender", "appender K (a.Kafka)"}},
 		{"appenders in the key", "", "hadoop.root.logger=INFO,RFA,console,SYSLOG", []string{"appender console", "appender SYSLOG"}},
 		{"the key has its own warning", stockProperties, "hadoop.root.logger=INFO,SYSLOG", nil},
 		{"appenders in the file", stockProperties + "log4j.rootLogger=${hadoop.root.logger},K\nlog4j.appender.K=a.Kafka\n" +

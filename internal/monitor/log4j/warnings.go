@@ -58,7 +58,7 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	if !m.UsePropertiesFiles {
 		f.warnings = nil // The warnings so far concern a configuration that is not in use.
 		if ignored := f.differences(c, used, builtin, m); len(ignored) > 0 {
-			f.warnf("gojn ignores this file, including its %s: set %s=true to apply it",
+			f.warnf("gojn ignores this file, including its %s: set %s=true to apply the file",
 				strings.Join(ignored, ", "), hadoopconf.MonitoringKey)
 		}
 		used = builtinAppenders

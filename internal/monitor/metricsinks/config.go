@@ -93,7 +93,7 @@ func (c *config) checkSize() error {
 	if size > maxSettingsBytes ||
 		len(c.subset("sink").instances()) > maxInstances ||
 		len(c.subset("source").instances()) > maxInstances {
-		return fmt.Errorf("it has more than %d KiB of settings for the JournalNode, or more than %d sinks or sources",
+		return fmt.Errorf("the file has more than %d KiB of settings for the JournalNode, or more than %d sinks or sources",
 			maxSettingsBytes>>10, maxInstances)
 	}
 	return nil

@@ -91,7 +91,9 @@ func (r *Rules) Login() LoginStatus {
 func (r *Rules) Bean(hostname string) jmx.Bean { return r.rpc.ugi.bean(hostname) }
 
 // NeedsRestart returns the error for an attempt to reload a configuration key that is only read at startup.
-func NeedsRestart(key string) error { return fmt.Errorf("%s has changed: restart the node", key) }
+func NeedsRestart(key string) error {
+	return fmt.Errorf("%s has changed: restart the node to apply the new value", key)
+}
 
 // runPeriodically calls f immediately, then once per interval and whenever it receives from wake, until ctx is
 // canceled.

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	openEditsWarning = "/getJournal sends edits to every client that writes user.name into the URL, as Java's node does"
+	openEditsWarning = "/getJournal sends edits to every client that writes user.name into the URL, as the Java JournalNode does"
 	// The node tests its HTTP key every keyTestInterval, and waits at least minKeyTestPause between two tests.
 	keyTestInterval = time.Minute
 	minKeyTestPause = 2 * time.Second
@@ -138,7 +138,7 @@ func (p *autoTicketPolicy) setWaiver(reason error) {
 			p.log.Warn(openEditsWarning+": NameNodes cannot authenticate to the HTTP port with Kerberos", "error", reason)
 		} else {
 			p.log.Info("/getJournal requires a Kerberos ticket, although hadoop.http.authentication.type is simple; " +
-				"gojn.getjournal.needs-ticket=false switches that off")
+				"gojn.getjournal.needs-ticket=false disables this requirement")
 		}
 	}
 }

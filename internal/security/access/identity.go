@@ -85,16 +85,16 @@ func (id *identity) openKeytab(setting hadoopconf.Setting, pattern, host string)
 	keytab, err = kerberos.OpenKeytab(setting.Value)
 	switch {
 	case errors.Is(err, os.ErrPermission):
-		return nil, "", keyError(err.Error(), "the file must belong to the user that the node runs as, with mode 0400", err)
+		return nil, "", keyError(err.Error(), "make the JournalNode user the keytab's owner, and set mode 0400", err)
 	case err != nil:
 		return nil, "", keyError(err.Error(), "create a keytab with kadmin: ktadd -k "+setting.Value+" "+principal, err)
 	case errDNS != nil && (!keytab.Has(principal) || qualifiedHost(keytab, principal) != ""):
-		return nil, "", fmt.Errorf("DNS does not answer, so _HOST in %s is not known: %w; repair DNS, or add this machine to /etc/hosts",
+		return nil, "", fmt.Errorf("cannot expand _HOST in %s because the DNS lookup failed: %w; fix DNS, or add this host to /etc/hosts",
 			pattern, errDNS)
 	case principal != "" && !keytab.Has(principal):
 		remedy := "set the path of the right keytab, or a principal that this keytab contains"
 		if principal != pattern {
-			remedy += "; if _HOST stands for the wrong name, correct the node's address, DNS or /etc/hosts"
+			remedy += "; if _HOST expands to the wrong host name, correct the node's address, DNS or /etc/hosts"
 		}
 		return nil, "", keyError("the keytab has no key of "+principal+", only of "+strings.Join(keytab.Principals(), ", "), remedy, nil)
 	}
@@ -139,7 +139,8 @@ func (id *identity) reportLogin(failure string) {
 	case "":
 		id.log.Info("the node has logged in to Kerberos again")
 	default:
-		id.log.Error("the node cannot log in: without a ticket it cannot ask other nodes, which a recovery may need", "error", failure)
+		id.log.Error("the node cannot log in: without a Kerberos ticket it cannot query other JournalNodes, so segment recovery may fail",
+			"error", failure)
 	}
 	id.loginFailure = failure
 }
@@ -181,7 +182,7 @@ func (id *identity) addRealm(s *hadoopconf.JournalNode) error {
 		return nil
 	case realm == "":
 		return &hadoopconf.KeyError{Key: own.Key, Value: own.Value, Source: own.Source,
-			Reason: "the realm is missing, and krb5.conf has no default_realm", Remedy: "write it like " + own.Value + "@EXAMPLE.COM"}
+			Reason: "the realm is missing, and krb5.conf has no default_realm", Remedy: "use the form " + own.Value + "@EXAMPLE.COM"}
 	}
 	s.Security.Principal.Value += "@" + realm
 	for i := range s.Authorization.Services {
@@ -207,7 +208,7 @@ func (id *identity) reload(s *hadoopconf.JournalNode) error {
 	rules, err := principals.ParseRules(text.Value, principals.Mechanism(s.Security.AuthToLocalMechanism), id.conf.DefaultRealm())
 	if err != nil {
 		return &hadoopconf.KeyError{Key: text.Key, Value: text.Value, Source: text.Source, Reason: err.Error(),
-			Remedy: "rules are DEFAULT or RULE:[n:format](expression)s/from/to/, separated by spaces", Err: err}
+			Remedy: "write the rules as DEFAULT or RULE:[n:format](expression)s/from/to/, separated by spaces", Err: err}
 	}
 	id.rules.Store(rules)
 	return nil

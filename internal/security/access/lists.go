@@ -47,7 +47,7 @@ func (a *rpcAccess) reload(s *hadoopconf.JournalNode) error {
 		}
 	}
 	lists, err := a.parseLists(s, hosts, func(list hadoopconf.Setting, host string, err error) {
-		a.log.Warn("cannot resolve a host in an access list: it is ignored until DNS has an address for it", "key", list.Key,
+		a.log.Warn("cannot resolve a host in an access list: the host is ignored until its name resolves", "key", list.Key,
 			"host", host, "error", err)
 	})
 	if err != nil {

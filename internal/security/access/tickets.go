@@ -89,7 +89,7 @@ func signatureSecret(path string, log *slog.Logger) ([]byte, error) {
 		if !errors.Is(err, os.ErrNotExist) {
 			return secret, err
 		}
-		log.Warn("hadoop.http.authentication.signature.secret.file does not exist: cookies of other services are not accepted",
+		log.Warn("hadoop.http.authentication.signature.secret.file does not exist: other services' authentication cookies are rejected",
 			"file", path)
 	}
 	secret := make([]byte, 32)

@@ -38,7 +38,7 @@ func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]
 	own := r.http.keys
 	web := CheckResult{
 		Optional: r.http.autoPolicy != nil,
-		Remedy:   "NameNodes would be unable to read edits: install a keytab with that principal's current key",
+		Remedy:   "NameNodes would be unable to read edits: install a keytab with the HTTP principal's current key",
 	}
 	if web.Optional {
 		web.Remedy = openEditsWarning
@@ -56,7 +56,8 @@ func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]
 	}
 	if web.Optional && web.Err == nil {
 		const note = "/getJournal requires a ticket although hadoop.http.authentication.type is simple, so a failover " +
-			"depends on a KDC; gojn.getjournal.needs-ticket=false avoids that, and gives the edits to anyone, as Java does from 3.3 on"
+			"depends on a KDC; gojn.getjournal.needs-ticket=false removes this dependency but lets anyone download the edits, " +
+			"as the Java JournalNode does since 3.3"
 		list = append(list, CheckResult{What: note})
 	}
 	return list

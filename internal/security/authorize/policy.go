@@ -54,11 +54,11 @@ func (p *Policy) NeedsGroups() bool {
 // up the caller's groups and host name may block until ctx is canceled.
 func (p *Policy) Check(ctx context.Context, c Caller) error {
 	if c.Protocol == "" {
-		return denied("Null protocol not authorized", c, ": none named")
+		return denied("Null protocol not authorized", c, ": the client named no protocol")
 	}
 	r, ok := p.rules[c.Protocol]
 	if !ok {
-		return denied("Unknown protocol: "+c.Protocol, c, ": not known here")
+		return denied("Unknown protocol: "+c.Protocol, c, ": this node does not serve that protocol")
 	}
 	client, errDNS := p.expectedClient(ctx, r, c)
 	var errGroups error
@@ -82,10 +82,10 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 		}
 		d := denied(fmt.Sprintf("User %s is not authorized for protocol interface %s%s", c, c.Protocol, cause), c, cause)
 		if errGroups != nil {
-			d.LogText += " (the user's groups are not known)"
+			d.LogText += " (the lookup of the user's groups failed)"
 		}
 		if errDNS != nil {
-			d.LogText += " (DNS does not answer, so the name of the caller's address is not known)"
+			d.LogText += " (the reverse DNS lookup of the client's address failed)"
 		}
 		return d
 	}

@@ -100,7 +100,7 @@ func TestPolicyWithoutGroups(t *testing.T) {
 		if got := !errors.As(err, &denied); got != c.allowed {
 			t.Errorf("%+v: allowed %t", c.service, got)
 		}
-		if denied != nil && (strings.Contains(denied.Text, "groups") || !strings.Contains(denied.LogText, "groups are not known")) {
+		if denied != nil && (strings.Contains(denied.Text, "groups") || !strings.Contains(denied.LogText, "user's groups failed")) {
 			t.Errorf("told: %s; logged: %s", denied.Text, denied.LogText)
 		}
 	}
@@ -179,7 +179,7 @@ func TestPolicyWithoutDNS(t *testing.T) {
 	}
 	err = p.Check(t.Context(), authorize.Caller{User: "nn/nn1@EXAMPLE.COM", ShortUser: "nn", Protocol: protocol})
 	denied, ok := errors.AsType[*authorize.Denied](err)
-	if !ok || !regexp.MustCompile(`^Authorization failed .*groups are not known.*DNS does not answer`).MatchString(denied.LogText) {
+	if !ok || !regexp.MustCompile(`^Authorization failed .*user's groups failed.*reverse DNS lookup`).MatchString(denied.LogText) {
 		t.Errorf("%#v", err)
 	}
 }

@@ -51,7 +51,7 @@ func formatFilter(pattern string, arguments []string) (string, error) {
 	}
 	structure(pattern[end:])
 	if _, err := ldap.CompileFilter(filter.String()); err != nil {
-		return "", fmt.Errorf("the filter %s cannot be read: %w", pattern, err)
+		return "", fmt.Errorf("the filter %s cannot be parsed: %w", pattern, err)
 	}
 	return filter.String(), nil
 }

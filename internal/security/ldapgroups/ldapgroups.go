@@ -122,7 +122,7 @@ func (d *Directory) runAttempt(ctx context.Context, server int, user string) att
 	if ctx.Err() != nil {
 		err = fmt.Errorf("timed out: %w", context.Cause(ctx))
 	}
-	return attempt{server: server, err: fmt.Errorf("the LDAP server %s: %w", d.conf.Servers[server].Address, err)}
+	return attempt{server: server, err: fmt.Errorf("cannot query the LDAP server %s: %w", d.conf.Servers[server].Address, err)}
 }
 
 // queryServer looks up user on one server. It prefers a new connection, because lookups are rare and a firewall may
@@ -166,7 +166,8 @@ func (d *Directory) fallBack(ctx context.Context, server hadoopconf.LDAPServer, 
 	if err != nil {
 		return nil, fmt.Errorf("%w; on the previous connection: %w", connectErr, err)
 	}
-	d.log.Log(slog.LevelWarn, server.Address, "cannot open a new LDAP connection: lookups work only while the previous one stays open",
+	d.log.Log(slog.LevelWarn, server.Address,
+		"cannot open a new LDAP connection: group lookups work only while the old connection stays open",
 		"server", server.Address, "error", connectErr)
 	return groups, nil
 }
