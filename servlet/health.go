@@ -234,7 +234,7 @@ func (h Health) FailedDownloads() []Download {
 func (h Health) AllFaults() (list fault.List) {
 	for _, j := range h.Journals {
 		if j.Overlap != nil && !j.Unused {
-			list = append(list, fault.Overlap.Errorf("%s: %s; 'journalnode status' has the steps", j.JournalID, j.Overlap))
+			list = append(list, fault.Overlap.Errorf("%s: %s; run 'journalnode status' for the repair steps", j.JournalID, j.Overlap))
 		}
 		if denied, found := j.Faults.Find(fault.SegmentDenied); found && !j.Unused {
 			list = append(list, denied)

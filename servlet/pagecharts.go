@@ -144,7 +144,7 @@ func newChartView(minutes []SyncMinute, now time.Time) *chartView {
 	}
 	v.Spread, v.Median = spread.String(), median.String()
 	last := minutes[len(minutes)-1]
-	v.Text = fmt.Sprintf("Bars reach from each minute's median to its 99th percentile. Last: %s to %s. Highest: %s at %s.",
+	v.Text = fmt.Sprintf("Bars extend from each minute's median to its 99th percentile. Last: %s to %s. Highest: %s at %s.",
 		formatLatency(last.Median), formatLatency(last.Most), formatLatency(worst.Most), worst.Ends.UTC().Format("15:04"))
 	return v
 }

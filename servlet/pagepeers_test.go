@@ -20,7 +20,7 @@ func TestPage_Peers(t *testing.T) {
 		{3, servlet.PeerProgress{Asked: pageTime, Error: "refused"}, "quorum, none to spare", "no response: refused"},
 		{3, servlet.PeerProgress{Asked: pageTime}, "quorum, none to spare", "not formatted"},
 		{3, servlet.PeerProgress{Asked: pageTime, Formatted: true, Abstains: true}, "quorum, none to spare", "0 does not vote"},
-		{3, servlet.PeerProgress{Asked: pageTime, Formatted: true, Out: "gets no edits"}, "quorum, none to spare", "0 gets no edits"},
+		{3, servlet.PeerProgress{Asked: pageTime, Formatted: true, Out: "receives no edits"}, "quorum, none to spare", "0 receives no edits"},
 		{5, servlet.PeerProgress{Asked: pageTime, Error: "refused"}, "quorum The", "no response"},
 		{2, servlet.PeerProgress{Asked: pageTime, Error: "refused"}, "quorum, too few healthy peers", "no response"},
 	} {

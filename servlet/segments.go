@@ -24,5 +24,5 @@ func (h *handler) serveSegments(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	h.sendError(w, r, http.StatusNotFound, "jid does not name a readable journal on this node")
+	h.sendError(w, r, http.StatusNotFound, "the jid parameter does not name a readable journal on this node")
 }

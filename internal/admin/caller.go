@@ -86,7 +86,7 @@ func (c *Caller) Connect(
 		if strings.EqualFold((&Site{Conf: c.conf}).Get(key), "true") {
 			return (&Caller{User: c.User}).Connect(ctx, n, dial)
 		}
-		err = fmt.Errorf("%w, and %s is not true", err, key)
+		err = fmt.Errorf("%w, and %s is not set to true", err, key)
 	}
 	if err != nil {
 		return nil, false, err

@@ -108,7 +108,7 @@ func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) 
 	}
 	for _, jid := range wanted {
 		if !slices.Contains(names, jid) {
-			err := fmt.Errorf("dfs.namenode.shared.edits.dir names no journal %s, only %s", jid, strings.Join(names, ", "))
+			err := fmt.Errorf("dfs.namenode.shared.edits.dir does not list journal %s; it lists only %s", jid, strings.Join(names, ", "))
 			return nil, errors.Join(err, badKeys)
 		}
 	}

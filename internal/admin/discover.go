@@ -305,5 +305,6 @@ func (c *Cluster) checkSafeToQuery(ctx context.Context, peer peers.Peer, named p
 	if _, _, err := healthOf(ctx, client); err == nil { // gojn finds a journal in any of its directories
 		return nil
 	}
-	return errors.New("it has not opened the journal since startup, and cannot be queried without the nameservice")
+	return errors.New("this Java JournalNode has not opened the journal since startup, " +
+		"and cannot be queried safely unless the journal's nameservice is configured")
 }

@@ -55,7 +55,7 @@ func (n Node) expectedStorageInfo() *storage.StorageInfo {
 func TempFile() (*os.File, error) {
 	file, err := os.CreateTemp("", "journalnode")
 	if err != nil {
-		return nil, fmt.Errorf("cannot create a temporary file for a segment, set TMPDIR: %w", err)
+		return nil, fmt.Errorf("cannot create a temporary file for a segment (set TMPDIR to a writable directory): %w", err)
 	}
 	if err := os.Remove(file.Name()); err != nil {
 		return nil, errors.Join(err, file.Close())

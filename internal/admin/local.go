@@ -118,7 +118,7 @@ func (o *polledPeers) Of(context.Context, peers.Journal) (peers.List, error) {
 		}
 	}
 	if len(list.Peers) == 0 {
-		return list, errors.New("no other node lists its segments: see 'journalnode status'")
+		return list, errors.New("cannot get the list of segments from any other node: run 'journalnode status'")
 	}
 	return list, nil
 }

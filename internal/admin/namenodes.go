@@ -133,7 +133,7 @@ func (c *Cluster) queryNameNode(ctx context.Context, n *NameNode) {
 		n.State = state
 		err = c.queryNameNodeDetails(ctx, n)
 	default:
-		err = fmt.Errorf("it reports the unexpected HA state %.40q", state)
+		err = fmt.Errorf("the NameNode reports the unexpected HA state %.40q", state)
 	}
 	wg.Wait()
 	n.Listens = rpcErr == nil

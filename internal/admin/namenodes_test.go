@@ -25,7 +25,7 @@ func TestAskNameNodes(t *testing.T) {
 		{"observer", false, "observer true 25 20 1000 CID-1 127.0.0.1 ."},
 		{"starting", false, "starting false 0 0"},
 		{"initializing", true, "starting false 0 0"},
-		{"stopping", true, `unknown|it reports the unexpected HA state "stopping"`},
+		{"stopping", true, `unknown|the NameNode reports the unexpected HA state "stopping"`},
 		{"forbidden", false, "unknown|status 403"},
 		{"hangs", false, "unknown"},
 		{"", true, "unknown|its RPC port is open, but"},

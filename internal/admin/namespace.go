@@ -97,7 +97,8 @@ func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Names
 
 // WhoMayReadEdits explains a refusal of /getJournal (GetJournalEditServlet.isValidRequestor).
 const WhoMayReadEdits = "on a secure cluster only the HDFS superuser may read edits. That is the user to whom " +
-	"hadoop.security.auth_to_local maps dfs.journalnode.kerberos.principal, usually hdfs, and not any member of the superuser group"
+	"hadoop.security.auth_to_local maps dfs.journalnode.kerberos.principal, usually hdfs, " +
+	"and membership in the superuser group is not enough"
 
 var errGarbledClusterID = errors.New("the node's response has '?' in place of non-ASCII characters in the cluster ID")
 
@@ -183,7 +184,8 @@ func firstAcceptedNamespace(
 // newest segment.
 func (c *Cluster) StorageInfo(ctx context.Context, n Node, j peers.Journal) (storage.StorageInfo, error) {
 	if !c.canUseRPC() {
-		return storage.StorageInfo{}, fmt.Errorf("this needs the JournalNode's key from its keytab %s: run the command as the node's user",
+		return storage.StorageInfo{}, fmt.Errorf("querying a node's storage info requires the JournalNode's keytab %s: "+
+			"run the command as the node's user",
 			c.Settings.Security.Keytab.Value)
 	}
 	info, err := c.peers.StorageInfo(ctx, n.Peer, j)

@@ -106,8 +106,8 @@ type Node struct {
 }
 
 // ErrNotListed explains why the segments of a formatted, reachable node could not be listed.
-var ErrNotListed = errors.New("it lists its segments only by RPC, which on a secure cluster needs a JournalNode's keytab and, for a Java " +
-	"JournalNode, Hadoop 3")
+var ErrNotListed = errors.New("cannot list the node's segments: on a secure cluster, that RPC requires a JournalNode's keytab " +
+	"(and Hadoop 3, if the node is a Java JournalNode)")
 
 // Since returns the age of a time that the node has reported, or 0 if the age is unknown.
 func (n Node) Since(t time.Time) time.Duration { return elapsed(t, n.Clock) }
@@ -154,7 +154,8 @@ func (n Node) faults() (list fault.List) {
 	case n.ConnectionRefused:
 		add(fault.NotRunning, "is not running: nothing is listening on its port ("+n.Error+")")
 	case n.TwoInProgress:
-		add(fault.AwaitsRoll, "cannot list its in-progress segment until the next roll, because it has another one from before its restart")
+		add(fault.AwaitsRoll, "cannot list its in-progress segment until the next roll, "+
+			"because a second in-progress segment is left over from before its restart")
 	case n.Broken && (n.Health == nil || n.Health.OpenError == ""):
 		add(fault.KindOfReadErrorText(n.Error), "cannot read its journal: "+javaerr.Plain(n.Error))
 	case n.Error != "" && !n.Broken:
@@ -163,7 +164,7 @@ func (n Node) faults() (list fault.List) {
 		add(fault.Unformatted, quorum.NotFormatted.Text)
 	}
 	if n.Overlap != nil {
-		add(fault.Overlap, "has both "+n.Overlap.Older+" and "+n.Overlap.Newer)
+		add(fault.Overlap, "has the overlapping segments "+n.Overlap.Older+" and "+n.Overlap.Newer)
 	}
 	i := slices.IndexFunc(list, func(f fault.Fault) bool { return f.Text == n.openSegmentDamage() })
 	if i >= 0 && list[i].Kind == fault.Damaged {

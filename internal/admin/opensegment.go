@@ -95,7 +95,7 @@ func (o *OpenSegment) Read(ctx context.Context, q Quorum, w io.Writer) error {
 			wg.Go(func() {
 				copies[i], errs[i] = o.fetch(ctx, n, q.Journal.ID)
 				if errs[i] != nil {
-					errs[i] = fmt.Errorf("%s: segment %d: %w", n.Address, o.First, errs[i])
+					errs[i] = fmt.Errorf("%s: cannot read in-progress segment %d: %w", n.Address, o.First, errs[i])
 				}
 			})
 		}
@@ -224,7 +224,7 @@ func (o *OpenSegment) verifyDownload(file *os.File, size int64) (*Copy, error) {
 		return nil, err
 	}
 	if scan.HasTxns() && (scan.First != max(o.First, o.Last) || scan.Skip != 0) {
-		return nil, errors.New("its transactions are out of order")
+		return nil, errors.New("the segment's transactions are out of order")
 	}
 	return &Copy{SectionReader: io.NewSectionReader(file, 0, scan.EndOffset), Scan: scan, file: file}, nil
 }

@@ -138,7 +138,7 @@ func (c *Cluster) queryHTTP(ctx context.Context, n *Node, jid string) error {
 	}
 	var journals map[string]struct{ Formatted string }
 	if err := json.Unmarshal([]byte(info.JournalsStatus), &journals); err != nil && !n.Listed {
-		return fmt.Errorf("%s/jmx: JournalsStatus: %w", n.URL, err)
+		return fmt.Errorf("%s/jmx returned an invalid JournalsStatus: %w", n.URL, err)
 	}
 	var metrics struct {
 		BatchesWritten                     int64
@@ -268,6 +268,6 @@ func (c *Cluster) findHTTP(ctx context.Context, n Node) (nodeclient.Client, erro
 	if firstErr != nil {
 		return nodeclient.Client{}, firstErr
 	}
-	return nodeclient.Client{}, fmt.Errorf("a different node responds at %s: specify this node's address with --url",
+	return nodeclient.Client{}, fmt.Errorf("a different node responds at %s: specify the intended node's HTTP address with --url",
 		strings.Join(urls, ", "))
 }

@@ -67,7 +67,7 @@ func (c *Cluster) PollSome(ctx context.Context, j peers.Journal, include func(pe
 	var group errgroup.Group
 	for i, peer := range all {
 		if !include(peer) {
-			q.Nodes[i] = Node{Peer: peer, Address: peer.String(), Writing: WritingUnknown, Error: "was not asked"}
+			q.Nodes[i] = Node{Peer: peer, Address: peer.String(), Writing: WritingUnknown, Error: "was not queried"}
 			continue
 		}
 		group.Go(func() (err error) {

@@ -54,7 +54,7 @@ func (c *Cluster) superuserAdvice() string {
 	if c.Settings.Security.Kerberos {
 		return "run kinit as an HDFS superuser, then run this command again"
 	}
-	return "run this command as an HDFS superuser, or name one in HADOOP_USER_NAME"
+	return "run this command as an HDFS superuser, or set HADOOP_USER_NAME to a superuser's name"
 }
 
 func (c *Cluster) callRollEdits(ctx context.Context, n NameNode, caller *Caller) (_ storage.TxID, err error) {
@@ -86,7 +86,7 @@ func (c *Cluster) explainRollFailure(n NameNode, err error, user string) error {
 		case class == "AccessControlException" && !remote.Fatal:
 			return fmt.Errorf("NameNode %s refuses %s: %s; %s", n.Name(), user, text, c.superuserAdvice())
 		case class == "SafeModeException", strings.Contains(text, "SafeModeException"): // may be wrapped in a RetriableException
-			return fmt.Errorf("NameNode %s is in safe mode, where it does not roll: see 'hdfs dfsadmin -safemode get'", n.Name())
+			return fmt.Errorf("NameNode %s is in safe mode, so it cannot roll the edit log: see 'hdfs dfsadmin -safemode get'", n.Name())
 		case class == "StandbyException", class == "ObserverRetryOnActiveException":
 			text = "not active"
 		}

@@ -129,4 +129,4 @@ func listsJournal(dirs, jid string) bool {
 }
 
 var errUnknownNameservice = errors.New(
-	"dfs.nameservices does not show which nameservice writes this journal: name it with -D dfs.nameservice.id=NAME")
+	"dfs.nameservices does not show which nameservice writes this journal: specify the nameservice with -D dfs.nameservice.id=NAME")

@@ -16,8 +16,8 @@ import (
 )
 
 // DriftRemedy is the advice to print after a difference between VERSION files found by quorum.Version.Drift.
-const DriftRemedy = "that is normal during an HDFS upgrade and does not block writes; finalize the upgrade or roll it back, or else find " +
-	"out which node has missed one"
+const DriftRemedy = "that is normal during an HDFS upgrade and does not block writes; finalize the upgrade or roll it back. " +
+	"If no upgrade is in progress, find out which node missed an upgrade or a rollback"
 
 // QueryVersion queries a formatted node for the contents of the journal's VERSION file. The rpc argument is nil if RPC
 // is unavailable. Older Java JournalNodes, which do not publish VERSION in /jmx, do not report their layout version,
@@ -55,7 +55,7 @@ func QueryVersion(ctx context.Context, rpc *peers.Peers, web nodeclient.Client, 
 	case len(published) == 1:
 		return quorum.VersionOf(published[0]), nil
 	case rpc == nil:
-		return v, errors.New("it reports its cTime only by RPC")
+		return v, errors.New("the node reports its cTime only by RPC, which this command cannot use here")
 	}
 	v.CTime, err = rpc.CTime(ctx, peer, j)
 	v.HasCTime = err == nil

@@ -299,9 +299,9 @@ func (d *Daemon) stop(log *slog.Logger, signals <-chan os.Signal) {
 	select {
 	case <-done:
 	case <-signals:
-		log.Warn("stop: a second signal has come: the process ends without waiting")
+		log.Warn("stop: received a second signal: exiting immediately")
 	case <-time.After(d.stopTimeout):
-		log.Error("stop: a disk does not respond: the process ends without waiting for it", "limit", d.stopTimeout)
+		log.Error("stop: a disk does not respond: exiting without waiting for it", "limit", d.stopTimeout)
 	}
 }
 

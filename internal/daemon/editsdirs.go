@@ -65,7 +65,8 @@ func monitoredEditsDirs(s *hadoopconf.JournalNode, node *jnserver.Node) []string
 // such syncs, the wrapper logs a single warning.
 func WarnWithoutDirSync(fsys vfs.FS, log *slog.Logger) vfs.FS {
 	return vfs.OptionalDirSync(fsys, func(dir string, err error) {
-		log.Warn("the file system cannot sync a directory, so a power cut may undo promises and lose acknowledged edits: use ext4 or XFS",
+		log.Warn("the file system cannot sync a directory, so a power cut may lose acknowledged edits and the last promised epoch: "+
+			"use ext4 or XFS",
 			"dir", dir, "error", err)
 	})
 }

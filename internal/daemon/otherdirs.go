@@ -285,7 +285,7 @@ func (v *dirSurvey) conflicts(other hadoopconf.OtherDir, ids []string) (conflict
 		// access it, a Java JournalNode running as this user could not have stored journals there either.
 		foreign := other.ByDefault && errors.Is(contents.err, fs.ErrPermission)
 		text := fmt.Sprintf("the journals may be in %s, and not in %s, which gojn uses; "+
-			"the first directory cannot be read (%v): make it readable, or %s",
+			"the first directory cannot be read (%v): make that directory readable, or %s",
 			where, strings.Join(used, " or "), contents.err, v.remedy(other, ""))
 		conflicts = append(conflicts, dirConflict{text: text, dataMissing: mayLackEdits && !foreign})
 	}
@@ -301,7 +301,7 @@ func (v *dirSurvey) remedy(other hadoopconf.OtherDir, nameservice string) string
 	}
 	move := fmt.Sprintf("set %s to %s in hdfs-site.xml if that directory is the right one", key, filepath.Clean(other.Dir))
 	if other.MatchesRelease {
-		return move + ", and move it away if it is not"
+		return move + "; if not, move " + filepath.Clean(other.Dir) + " away"
 	}
 	return "set gojn.compat.release to what 'hadoop version' prints, or " + move
 }

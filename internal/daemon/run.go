@@ -185,7 +185,7 @@ func runUntilSignal(
 			}
 		case <-signals:
 		case <-time.After(stopGrace):
-			log.Error("stop: the start waits for a disk or a name server: the process ends without waiting for it")
+			log.Error("stop: startup is blocked on a disk or a DNS server: exiting without waiting for it")
 		}
 		return exitCode, nil
 	}

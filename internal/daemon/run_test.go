@@ -137,7 +137,7 @@ func TestStopAbortsBlockedCall(t *testing.T) {
 		line         string
 	}{
 		{"the disk hangs", 20 * time.Millisecond, 200 * time.Millisecond, false, "stop: a disk does not respond"},
-		{"a second signal", time.Hour, 2 * time.Hour, true, "stop: a second signal has come"},
+		{"a second signal", time.Hour, 2 * time.Hour, true, "stop: received a second signal"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			defer goleak.VerifyNone(t, goleak.IgnoreCurrent())

@@ -117,7 +117,7 @@ func (s *systemd) ping(d *Daemon, timeout time.Duration) {
 	switch {
 	case s.ctx.Err() != nil:
 	case err != nil:
-		s.log.Error("the node does not answer a call to its own RPC port: the service manager will restart it if that lasts",
+		s.log.Error("the node does not answer a call to its own RPC port: if this continues, systemd will restart the node",
 			"error", err)
 	default:
 		s.sendStatus(d, sdnotify.Alive)

@@ -33,11 +33,11 @@ func (c *checker) compareCache(s *subject, r *runningNode) {
 	switch {
 	case !known && c.settings.Cache.Bytes == 0:
 		s.addf(Warning, "the edits cache size of the Java JournalNode is not known: "+
-			"find the capacity in its log, and start gojn with -D%sbytes= set to %d times that",
+			"find the capacity in its log, and start gojn with -D%sbytes= set to %d times that capacity",
 			cacheSizeKeyPrefix, journals)
 	case own < journals*each:
 		s.addf(Warning, "the Java JournalNode has an edits cache of %s for each journal, "+
-			"and gojn would have %s for all journals, which can make a standby abort in a mixed quorum: "+
+			"but gojn would have %s for all journals, which can make a standby abort while Java and gojn nodes are mixed: "+
 			"start gojn with -D%sbytes=%d",
 			humanize.IBytes(uint64(each)), humanize.IBytes(uint64(own)), cacheSizeKeyPrefix, journals*each)
 	}

@@ -251,10 +251,10 @@ func (c *checker) checkConfiguration(ctx context.Context, s *subject) {
 		for line := range strings.Lines(err.Error()) {
 			s.addf(Failed, "%s", line)
 		}
-		s.addf(Warning, "nothing else was checked: correct this, and run the check again")
+		s.addf(Warning, "nothing else was checked: correct the error above, and run the check again")
 		return
 	}
-	s.okf("it is valid; gojn behaves like Hadoop %s (gojn.compat.release)", c.settings.Release)
+	s.okf("the settings are valid; gojn behaves like Hadoop %s (gojn.compat.release)", c.settings.Release)
 	c.start("configuration", func(s *subject) {
 		warnings, err := daemon.CheckEditsDirs(c.settings, c.fsys)
 		if err != nil {
@@ -277,7 +277,7 @@ func (c *checker) checkAccess(ctx context.Context, s *subject) {
 	if err != nil {
 		s.addf(Failed, "%v", err)
 		s.addf(Warning, "the Java JournalNode, addresses, tickets, certificates, "+
-			"peers and monitoring were not checked: correct this, and run the check again")
+			"peers and monitoring were not checked: correct the error above, and run the check again")
 		return
 	}
 	s.okf("the ACLs are valid")
@@ -323,7 +323,7 @@ func checkLDAP(ctx context.Context, s *subject, conf hadoopconf.LDAP) {
 	defer session.Close()
 	if _, err := ldapgroups.New(conf, &session, s.logger()).Groups(ctx, "hdfs"); err != nil {
 		s.addf(Warning, "groups cannot be looked up (%v), and a user who is authorized only through a group is "+
-			"denied: check the server and the keys hadoop.security.group.mapping.ldap.*", err)
+			"denied: check the LDAP server and the keys hadoop.security.group.mapping.ldap.*", err)
 		return
 	}
 	s.okf("an LDAP user search succeeds")
@@ -331,7 +331,7 @@ func checkLDAP(ctx context.Context, s *subject, conf hadoopconf.LDAP) {
 
 func checkTickets(ctx context.Context, s *subject, rules *access.Rules, others *peers.Peers) {
 	if !rules.Login().Kerberos {
-		s.okf("it is disabled")
+		s.okf("Kerberos is disabled")
 		return
 	}
 	for _, t := range rules.TryTickets(ctx, others.OwnHosts) {

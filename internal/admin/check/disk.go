@@ -78,10 +78,11 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 		return
 	}
 	if existing != dir {
-		s.addf(Warning, "it does not exist, and would be created at startup: "+
+		s.addf(Warning, "the directory does not exist, and would be created at startup: "+
 			"unless this is a new node, correct dfs.journalnode.edits.dir or mount the disk")
 		if os.Geteuid() == 0 {
-			s.addf(Warning, "root may have permissions that the service lacks: create the directory for the service user, and check again")
+			s.addf(Warning, "the check runs as root, which may have permissions that the service user lacks: "+
+				"create the directory for the service user, and check again")
 		}
 	}
 	c.CheckFileSystem(c.fsys, existing, s.logger())
@@ -104,11 +105,11 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 	}
 	took, err := probeDisk(daemon.WarnWithoutDirSync(c.fsys, s.logger()), existing)
 	if err != nil {
-		s.addf(Failed, "%v; the edits need a local file system with locks and syncs, such as ext4 or XFS", err)
+		s.addf(Failed, "%v; the edits need a local file system that supports file locks and fsync, such as ext4 or XFS", err)
 		return
 	}
 	if took > eventlog.SlowSync {
-		s.addf(Warning, "a sync took %v: measure the disk with journalnode bench disk", took.Round(time.Millisecond))
+		s.addf(Warning, "the disk is slow: a sync took %v; measure the disk with journalnode bench disk", took.Round(time.Millisecond))
 	}
 	s.okf("%s with %s free; file locking works, and a sync took %v", info.Kind, free, took.Round(10*time.Microsecond))
 }

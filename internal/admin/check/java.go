@@ -26,7 +26,7 @@ import (
 )
 
 // remedyPassToGojn is the remedy for a JVM option or environment variable that is set only for the Java JournalNode.
-const remedyPassToGojn = "pass it to gojn too, as Hadoop's scripts do"
+const remedyPassToGojn = "pass the same value to gojn, as Hadoop's scripts do"
 
 // compareWithJava reports each way in which gojn would behave differently from the Java JournalNode that it replaces.
 // The findings quote only directories, addresses and names from that node's settings, because any other value may be a
@@ -52,7 +52,7 @@ func (c *checker) compareWithJava(ctx context.Context, s *subject) {
 	c.compareJVM(s, r)
 	if r.config == nil {
 		s.addf(Warning, "the configuration of the Java JournalNode was not compared, because %v: "+
-			"compare its /conf with gojn's site files", r.configErr)
+			"compare its /conf page with gojn's site files", r.configErr)
 		c.compareOpenJournals(s, r)
 		return
 	}
@@ -62,7 +62,7 @@ func (c *checker) compareWithJava(ctx context.Context, s *subject) {
 			source = "gojn's site files"
 		}
 		s.addf(Warning, "the HTTP endpoints of the Java JournalNode cannot be read (%v), "+
-			"so its command line and %s are used as its configuration: make sure that it was started with those",
+			"so its command line and %s are used as its configuration: make sure that the node was started with that configuration",
 			cmp.Or(r.httpErr, errNoHTTPPort), source)
 	}
 	releaseSettings := c.compareRelease(s, r.config)
@@ -77,25 +77,25 @@ func (c *checker) compareWithJava(ctx context.Context, s *subject) {
 	}
 }
 
-var errNoHTTPPort = errors.New("it does not listen on the configured HTTP port")
+var errNoHTTPPort = errors.New("the process does not listen on the configured HTTP port")
 
 // reportNoJavaNode explains why no Java JournalNode was compared.
 func (c *checker) reportNoJavaNode(s *subject, r *runningNode) {
-	const what = "no release, directory or JVM option was compared"
+	const what = "gojn's release, directories and options were not compared with a running node's"
 	switch {
 	case r.inUseEvidence != "":
 		s.addf(Warning, "%s, and cannot be examined (%v), so %s: "+
-			"if it is a JournalNode, run the check as its user and with its configuration; otherwise stop it",
+			"if that program is a JournalNode, run the check as its user and with its configuration; otherwise stop that program",
 			r.inUseEvidence, cmp.Or(r.httpErr, errNoHTTPPort), what)
 	case r.searchErr != nil:
 		s.addf(Warning, "the search for the Java JournalNode has failed (%v), so %s: "+
-			"compare hadoop-env.sh and its /conf with gojn's settings", r.searchErr, what)
+			"compare that node's hadoop-env.sh and /conf page with gojn's settings", r.searchErr, what)
 	case c.proc.HidesOtherUsers():
 		s.addf(Warning, "no Java JournalNode was found, but /proc does not show all processes, so %s: "+
-			"if gojn is to replace one, run the check as its user while it runs", what)
+			"if gojn is to replace a Java JournalNode, run the check as that node's user while the node is running", what)
 	case len(r.nonPeerProcesses) == 0:
 		s.addf(Warning, "no Java JournalNode is running here, so %s: "+
-			"if gojn is to replace one, run the check while it runs", what)
+			"if gojn is to replace a Java JournalNode, run the check while that node is running", what)
 	}
 	for _, p := range r.nonPeerProcesses {
 		dir := ""
@@ -189,7 +189,7 @@ func (c *checker) compareDirs(s *subject, r *runningNode, releaseSettings *hadoo
 		if releaseSettings != nil && javanode.SameFile(releaseSettings.DirFor(nameservice), their) {
 			remedy = fmt.Sprintf("set %s=%s", keyRelease, r.config.release)
 		}
-		s.addf(Failed, "the Java JournalNode has its edits in %s, and gojn would have them in %s: %s", their, own, remedy)
+		s.addf(Failed, "the Java JournalNode has its edits in %s, but gojn would look for them in %s: %s", their, own, remedy)
 		differ = true
 	}
 	if !differ {
@@ -262,7 +262,7 @@ func (c *checker) compareAddresses(ctx context.Context, s *subject, r *runningNo
 	before := len(s.findings())
 	if len(theirs) == 0 {
 		s.addf(Warning, "the Java JournalNode has no open port in this network namespace, "+
-			"so no address was compared: run the check again when it has started")
+			"so no address was compared: run the check again after that node has started")
 		return false
 	}
 	for _, p := range listen.Ports(c.settings) {
@@ -277,7 +277,7 @@ func (c *checker) compareAddresses(ctx context.Context, s *subject, r *runningNo
 		case !own.IsValid(): // the port is 0, or the host does not resolve, which the "addresses" check reports
 		case i < 0:
 			s.addf(verdict, "gojn would serve %s on %s, and the Java JournalNode listens on %s: "+
-				"set %s-address to the same value", strings.ToUpper(p.Server), own, joinAddresses(theirs), key)
+				"set %s-address to the address that the Java JournalNode uses", strings.ToUpper(p.Server), own, joinAddresses(theirs), key)
 		case own.Addr() != theirs[i].Addr(): // one address is a wildcard; unlike 0.0.0.0, :: also accepts IPv6
 			s.addf(Warning, "gojn would serve %s on %s, and the Java JournalNode serves it on %s: set %s-bind-host to %s",
 				strings.ToUpper(p.Server), own, theirs[i], key, theirs[i].Addr())
@@ -320,7 +320,7 @@ func (c *checker) checkHadoopKeysInJVMOptions(s *subject, r *runningNode) {
 		fallback, obeyed := c.lookupSiteKey(key)
 		if obeyed && properties[key] != cmp.Or(r.config.keys[key].Text, fallback) {
 			s.addf(Warning, "the Java JournalNode has the JVM option -D%s and does not treat it as a Hadoop setting, "+
-				"but gojn would: remove it from hadoop-env.sh", key)
+				"but gojn would: remove the option from hadoop-env.sh", key)
 		}
 	}
 }
@@ -344,8 +344,8 @@ func (c *checker) compareKeys(s *subject, site *javaConfig, skipAddresses bool) 
 		a, b := cmp.Or(own.Text, fallback), cmp.Or(their.Text, fallback)
 		switch {
 		case their.Hidden:
-			s.addf(Warning, "the Java JournalNode hides its value of %s, so that was not compared: "+
-				"make sure that it was started with the same value as gojn has", key)
+			s.addf(Warning, "the Java JournalNode hides its value of %s, so the key was not compared: "+
+				"make sure that the node was started with the same value that gojn has", key)
 		case a == b, slices.Contains(securityKeys, key) && strings.EqualFold(a, b):
 		case directoryKeyPattern.MatchString(key) && strings.Contains(key, "edits.dir") && !strings.HasSuffix(key, ".perm"):
 			// compareDirs compares the edits directories.
@@ -354,19 +354,19 @@ func (c *checker) compareKeys(s *subject, site *javaConfig, skipAddresses bool) 
 		case addressKeyPattern.MatchString(key) && skipAddresses:
 		case slices.Contains(securityKeys, key):
 			s.addf(Failed, "gojn would have a different %s from the Java JournalNode, "+
-				"and would authorize different clients: set it to the same value", key)
+				"and would authorize different clients: set the key to the Java JournalNode's value", key)
 		default:
 			differ = append(differ, key)
 		}
 	}
 	if len(differ) > 0 {
 		s.addf(Warning, "gojn would have different values from the Java JournalNode for %s: "+
-			"unless that is intended, set them as on that node's command line or in its /conf",
+			"unless that is intended, copy the values from that node's command line or /conf page",
 			strings.Join(differ, ", "))
 	}
 	if site.confDir != "" && !javanode.SameFile(site.confDir, c.Conf.ConfDir) {
 		s.addf(Warning, "the Java JournalNode reads its site files, ACLs and TLS settings in %s, and gojn would not: "+
-			"set HADOOP_CONF_DIR to it", site.confDir)
+			"set HADOOP_CONF_DIR to that directory", site.confDir)
 	}
 }
 

@@ -100,7 +100,7 @@ func TestCompareWithJava(t *testing.T) {
 		"no sockets": {func(m *fakeMachine) { nodetest.Must(m.t, os.Remove(m.path("self/net/tcp"))) },
 			[]string{"warning java: the search .* has failed", "warning addresses: .*port 8485 is free", "!ok addresses"}},
 		"unknown program": {func(m *fakeMachine) { m.listen(rpcPort) },
-			[]string{"warning java: a program listens on 127.0.0.1:8485", "warning addresses: it is not known which", "!ok addresses"}},
+			[]string{"warning java: a program listens on 127.0.0.1:8485", "warning addresses: cannot determine which", "!ok addresses"}},
 		"no pages": {func(m *fakeMachine) { m.addJavaNode(100, m.conf, own) }, []string{"warning java: the HTTP endpoints .* cannot be read", "!ok java", "!failed"}},
 		"hidden process": {func(m *fakeMachine) {
 			m.addJavaNode(100, m.conf, own, "-Dcom.sun.management.jmxremote.port=8004")

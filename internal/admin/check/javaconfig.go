@@ -103,7 +103,7 @@ func (site *javaConfig) withSettings() (*javaConfig, error) {
 	}
 	var err error
 	if site.settings, err = readSettings(o); err != nil {
-		return nil, errors.New("its directories or addresses cannot be read")
+		return nil, errors.New("its directory or address settings cannot be parsed")
 	}
 	return site, nil
 }

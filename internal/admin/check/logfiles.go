@@ -63,7 +63,7 @@ func (c *checker) checkOutputsWritable(s *subject) {
 	}
 	for _, path := range own.sinks {
 		_, err := os.Stat(filepath.Dir(path))
-		try("sink's file", path, err)
+		try("metrics file", path, err)
 	}
 }
 
@@ -93,7 +93,7 @@ func (c *checker) compareOutputs(s *subject, r *runningNode, o hadoopconf.Option
 	}
 	logRemedy := "use absolute paths in log4j.properties, and start gojn with the -D options that its variables need"
 	if len(options) > 0 {
-		logRemedy = "start gojn with " + strings.Join(options, " ") + ", under systemd in JOURNALNODE_ARGS"
+		logRemedy = "start gojn with " + strings.Join(options, " ") + " (under systemd, add the options to JOURNALNODE_ARGS)"
 	}
 	compare := func(what string, theirs, own []string, remedy string) {
 		for _, path := range theirs {

@@ -36,7 +36,7 @@ func (c *checker) checkMonitoring(ctx context.Context, s *subject) {
 	case r.isGojn:
 	case !r.isJava():
 		s.unexaminedf("the agents, JMX options and ports of a Java JournalNode were not examined: " +
-			"if gojn is to replace one, look for them in hadoop-env.sh")
+			"if gojn is to replace a Java JournalNode, look for these settings in its hadoop-env.sh")
 	default:
 		agentPorts := c.checkJavaAgents(s, r.jvmOptions(), served)
 		jmxPorts := c.checkJavaProperties(s, r)
@@ -127,6 +127,6 @@ func (c *checker) checkExtraJavaPorts(s *subject, r *runningNode, knownPorts []i
 	})
 	if len(rest) > 0 {
 		s.addf(Warning, "the Java JournalNode also listens on %s, perhaps for JMX or an agent, and gojn would not: "+
-			"make sure that nothing needs that", joinAddresses(rest))
+			"make sure that no client or monitoring tool connects there", joinAddresses(rest))
 	}
 }

@@ -52,7 +52,7 @@ func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.
 	for _, name := range names {
 		if _, err := net.DefaultResolver.LookupNetIP(ctx, "ip", name); err != nil {
 			s.unexaminedf("the node's host name does not resolve here (%v): "+
-				"make sure that the NameNodes can reach it by that name", err)
+				"make sure that the NameNodes can reach the node by that name", err)
 		}
 	}
 	if err := listen.Unreachable(ctx, ports, names, net.DefaultResolver); err != nil {
@@ -84,7 +84,7 @@ func (c *checker) checkCertificates(ctx context.Context, s *subject, others *pee
 			err = handshake(ctx, config, server.Config())
 		}
 		if err != nil {
-			s.addf(verdict, "a gojn node with this ssl-client.xml could not download from this one: %v; "+
+			s.addf(verdict, "a gojn node with this ssl-client.xml could not download segments from this node: %v; "+
 				"correct the certificate or the truststore", err)
 			return
 		}
@@ -121,7 +121,7 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 	}
 	if len(journals) == 0 {
 		s.addf(Warning, "dfs.namenode.shared.edits.dir lists no JournalNodes: "+
-			"set it as on the NameNodes, or this node cannot repair or sync segments")
+			"set the key to the same value as on the NameNodes, or this node cannot repair or sync segments")
 	}
 	for _, j := range journals {
 		list, err := others.Of(ctx, j)
@@ -191,7 +191,7 @@ func (c *checker) checkJournalExists(ctx context.Context, s *subject, others *pe
 			"run the check with that node's dfs.journalnode.edits.dir, which may be on its command line")
 	} else {
 		s.addf(Warning, "this node does not have the journal: "+
-			"run journalnode join after starting it, unless the cluster is new")
+			"run journalnode join after starting the node, unless the cluster is new")
 	}
 }
 
@@ -215,13 +215,13 @@ func (c *checker) checkPeer(
 			err = f
 		}
 		if err != nil {
-			s.unexaminedf("could not examine whether it receives edits (%v): "+
+			s.unexaminedf("could not examine whether the peer receives edits (%v): "+
 				"before you stop this node, run journalnode safe-to-restart --wait --roll as an HDFS superuser", err)
 			return true
 		}
 		f, out := d.LeftOut()[peer]
 		if out {
-			s.add(Warning, fault.Fault{Kind: f.Kind, Text: "the active NameNode cannot rely on it (" + f.Text + "), " +
+			s.add(Warning, fault.Fault{Kind: f.Kind, Text: "the active NameNode cannot rely on the peer (" + f.Text + "), " +
 				"and may abort if this node is stopped: first run journalnode safe-to-restart --wait --roll"})
 		}
 		return out
@@ -230,19 +230,20 @@ func (c *checker) checkPeer(
 	remote, _ := errors.AsType[*hadooprpc.RemoteError](err)
 	switch {
 	case remote != nil && remote.Class == string(javaerr.JournalNotFormatted):
-		s.addf(Warning, "it does not have the journal: run journalnode join there, unless the cluster is new")
+		s.addf(Warning, "the peer does not have the journal: run journalnode join on its host, unless the cluster is new")
 		return
 	case remote != nil && c.settings.Security.Kerberos && isUnknownProtocol(remote):
-		s.unexaminedf("a secure Java JournalNode of 2.x accepts only NameNodes, so no download was tried: " +
-			"it cannot be a source for repairs until it runs gojn too")
+		s.unexaminedf("with Kerberos, a Hadoop 2.x JournalNode accepts only NameNodes, so no download was tried: " +
+			"the peer cannot supply segments for repairs until it runs gojn too")
 		c.startVersionCheck(ctx, nil, "", peer, j)
 		warnIfLeftOut()
 		return
 	case remote != nil:
-		s.addf(Failed, "%v; it must authorize this node's user or principal: see its hadoop-policy.xml", err)
+		s.addf(Failed, "%v; the peer must authorize this node's user or principal: check the peer's hadoop-policy.xml", err)
 		return
 	case err != nil:
-		s.addf(Failed, "%v; start it, or let this machine reach it: while it is down, this node must not be stopped", err)
+		s.addf(Failed, "%v; start the peer, or make it reachable from this machine: while the peer is down, this node must not be stopped",
+			err)
 		return
 	}
 	c.startVersionCheck(ctx, others, state.URL, peer, j)
@@ -254,7 +255,7 @@ func (c *checker) checkPeer(
 	}
 	warned := warnIfLeftOut()
 	if !warned {
-		s.okf("it responds to RPC, and %s", what)
+		s.okf("the peer responds to RPC, and %s", what)
 	}
 }
 
@@ -272,7 +273,7 @@ func tryDownload(
 	}
 	if len(m.Segments) == 0 {
 		err := fetcher.Try(ctx, base+peers.SegmentRequest{JournalID: j.ID, First: peers.NoSegment}.Path())
-		return "lets this node download; it has no finalized segment yet", err
+		return "accepts download requests from this node (the peer has no finalized segment yet)", err
 	}
 	newest := m.Segments[len(m.Segments)-1]
 	room := limitedDiscard(4 << 20)
@@ -280,7 +281,7 @@ func tryDownload(
 	if errors.Is(err, errLimitReached) {
 		err = nil
 	}
-	return fmt.Sprintf("has sent %s of txids %d-%d", humanize.IBytes(uint64(n)), newest.First, newest.Last), err
+	return fmt.Sprintf("a test download succeeded (%s, txids %d-%d)", humanize.IBytes(uint64(n)), newest.First, newest.Last), err
 }
 
 // A limitedDiscard is an io.Writer that discards its input. Its value is the number of bytes that it still accepts

@@ -60,17 +60,17 @@ func (r *runningNode) checkPort(ctx context.Context, s *subject, v Verdict, a ha
 	wanted := resolve(ctx, a)
 	p := r.process
 	if r.searchErr != nil && wanted.IsValid() {
-		s.unexaminedf("it is not known whether port %d is free (%v): list the ports as root with ss -ltnp",
+		s.unexaminedf("cannot determine whether port %d is free (%v): list the ports as root with ss -ltnp",
 			a.Port, r.searchErr)
 	}
 	for _, l := range r.listeners {
 		switch {
 		case r.isGojn, !overlap(l.Address, wanted), l.Address == r.httpAddr:
 		case p == nil || p.InspectErr != nil:
-			s.unexaminedf("it is not known which program listens on %s: "+
-				"make sure with ss -ltnp that it is the node that gojn replaces", l.Address)
+			s.unexaminedf("cannot determine which program listens on %s: "+
+				"run ss -ltnp to confirm that the program is the node that gojn replaces", l.Address)
 		case !slices.Contains(p.ListenAddrs, l.Address):
-			s.addf(v, "a program other than the Java JournalNode listens on %s: stop it, or set another port", l.Address)
+			s.addf(v, "a program other than the Java JournalNode listens on %s: stop that program, or configure another port", l.Address)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (c *checker) startVersionCheck(ctx context.Context, rpc *peers.Peers, base 
 		}
 		own := quorum.VersionOf(info)
 		if own.NamespaceID == 0 {
-			s.unexaminedf("this node has no VERSION to compare: run the check again when it has the journal")
+			s.unexaminedf("this node has no VERSION file to compare: run the check again when this node has the journal")
 			return
 		}
 		var theirs quorum.Version
@@ -86,27 +86,27 @@ func (c *checker) peerHTTPClient(ctx context.Context, base string, peer peers.Pe
 // compareVersions records how the peer's VERSION compares with the local one. A non-nil err explains why theirs is
 // incomplete.
 func compareVersions(s *subject, own, theirs quorum.Version, err error) {
-	const byHand = "compare the files current/VERSION of both nodes"
+	const byHand = "compare the current/VERSION files of both nodes"
 	if own.Foreign(theirs) {
-		s.add(Failed, fault.OtherCluster.Errorf("this node has the VERSION of %s, and that one of %s: "+
-			"one of them has a wrong edits directory, and journalnode status says which",
+		s.add(Failed, fault.OtherCluster.Errorf("the VERSION files disagree (this node is part of %s, and that one of %s): "+
+			"either this node or the peer has the wrong edits directory; run journalnode status to find out which",
 			admin.NamespaceOf(own.StorageInfo), admin.NamespaceOf(theirs.StorageInfo)))
 		return
 	}
 	if drift := own.Drift(theirs); drift != "" {
-		s.addf(Warning, "this node's VERSION differs from that node's (%s): %s", drift, admin.DriftRemedy)
+		s.addf(Warning, "this node's VERSION file differs from the peer's (%s): %s", drift, admin.DriftRemedy)
 	}
 	switch {
 	case theirs.NamespaceID == 0:
-		s.unexaminedf("that node does not report its VERSION (%v): %s", cmp.Or(err, errNoVersion), byHand)
+		s.unexaminedf("the peer does not report the contents of its VERSION file (%v): %s", cmp.Or(err, errNoVersion), byHand)
 	case err != nil:
-		s.unexaminedf("namespace and cluster match, but that node does not report its cTime and layoutVersion (%v): %s",
+		s.unexaminedf("namespace and cluster match, but the peer does not report its cTime and layoutVersion (%v): %s",
 			err, byHand)
 	case theirs.LayoutVersion == 0:
-		s.unexaminedf("namespace and cluster match, but that node's release does not report its layoutVersion: %s", byHand)
+		s.unexaminedf("namespace and cluster match, but the peer's release does not report its layoutVersion: %s", byHand)
 	case own.Drift(theirs) == "":
-		s.okf("both nodes have the same VERSION")
+		s.okf("the VERSION files of both nodes match")
 	}
 }
 
-var errNoVersion = errors.New("the journal is no longer formatted there")
+var errNoVersion = errors.New("the journal is no longer formatted on the peer")

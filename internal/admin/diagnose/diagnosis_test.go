@@ -102,7 +102,7 @@ func TestRecentDiscardIsMentioned(t *testing.T) {
 // TestNamespaceMismatchWithoutMajority: different namespaces on the nodes are reported as a cause if no namespace has a majority.
 func TestNamespaceMismatchWithoutMajority(t *testing.T) {
 	q := admin.Quorum{Nodes: []admin.Node{{Address: "a", Namespace: admin.Namespace{ID: 1, ClusterID: "A"}}, {Address: "b", Namespace: admin.Namespace{ID: 2, ClusterID: "A"}}, {Address: "c"}}}
-	if got := fmt.Sprint(diagnose(q, q).Causes); !strings.Contains(got, "a has the VERSION of namespace 1") {
+	if got := fmt.Sprint(diagnose(q, q).Causes); !strings.Contains(got, "disagree: a has namespace 1") {
 		t.Errorf("divided: %s", got)
 	}
 	q.Nodes[2].Namespace = q.Nodes[0].Namespace

@@ -105,7 +105,7 @@ func describeLoss(l quorum.Loss) string {
 		return fmt.Sprintf("%s were reverted, perhaps to a snapshot: they lack the committed txids %d-%d; %s. %s",
 			nodes, l.Last+1, l.Committed, holders, warning)
 	}
-	return fmt.Sprintf("%s have lost edits: they end at txid %d and know that those up to %d are committed; %s. %s",
+	return fmt.Sprintf("%s have lost edits: their edit logs end at txid %d, although they recorded txids up to %d as committed; %s. %s",
 		nodes, l.Last, l.Committed, holders, warning)
 }
 
@@ -154,7 +154,7 @@ func findHole(d Diagnosis) []Finding {
 	active := d.NameNodesIn(admin.NameNodeActive)
 	switch {
 	case len(active) == 0:
-		text += ", but one with a later fsimage can start"
+		text += ", but a NameNode with a later fsimage can start"
 	case active[0].CheckpointTxID < last.Last:
 		text += saveNamespaceWarning
 	}

@@ -34,7 +34,8 @@ func findDeadActive(d Diagnosis) []Finding {
 	for _, standby := range d.NameNodes {
 		if isStalled(standby) && !standby.SafeMode && standby.Tailer.AsksForRolls && silence > standby.Tailer.Limit {
 			return Finding{}.describe("the active NameNode seems dead, and no standby has taken over: %s cannot be reached, and nothing "+
-				"has been written for %v although NameNode %s asks for rolls", joinNames(names), silence.Round(time.Second), standby.Name())
+				"has been written for %v although NameNode %s is configured to trigger edit log rolls",
+				joinNames(names), silence.Round(time.Second), standby.Name())
 		}
 	}
 	return nil

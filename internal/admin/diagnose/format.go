@@ -25,12 +25,12 @@ func findFormat(d Diagnosis) []Finding {
 		return f.describe("the journal was reformatted on only some nodes: %s", joinNames(plan.Left))
 	case len(plan.Left) > 0:
 		verb := english.PluralWord(len(plan.Left), "is", "are")
-		return f.describe("the format is undone on %s; %s %s left", joinNames(plan.Done), joinNames(plan.Left), verb)
+		return f.describe("the format is undone on %s; %s %s still to be restored", joinNames(plan.Done), joinNames(plan.Left), verb)
 	case d.Replaced == nil, d.formatWasAccepted():
 		return nil
 	case plan.Copy != "":
-		return f.describe("the journal was formatted more than once: the most likely copy to restore is %s, and "+
-			"'journalnode undo-format --dry-run' lists the others", plan.Copy)
+		return f.describe("the journal was formatted more than once: the saved copy that you most likely want to restore is %s, and "+
+			"'journalnode undo-format --dry-run' lists the other copies", plan.Copy)
 	}
 	return f.describe("%s", d.Replaced)
 }
@@ -83,15 +83,15 @@ func findAllWiped(d Diagnosis) []Finding {
 	if wiped == 0 || wiped+blank < len(d.Nodes) || blank >= d.Majority {
 		return nil
 	}
-	return Finding{}.describe("too few nodes can vote in a failover, and none has a record of an active NameNode: " +
-		"the directories are new, or all were lost")
+	return Finding{}.describe("too few nodes can take part in a failover, and none has a record of an active NameNode: " +
+		"either the edits directories are new, or all nodes have lost their data")
 }
 
 func findForeignNameNode(d Diagnosis) []Finding {
 	cluster := d.namespace().ClusterID
 	for _, n := range d.NameNodes {
 		if cluster != "" && n.ClusterID != "" && n.ClusterID != cluster {
-			return Finding{NameNode: n}.describe("NameNode %s belongs to cluster %s, and the journal to cluster %s",
+			return Finding{NameNode: n}.describe("NameNode %s belongs to cluster %s, but the journal belongs to cluster %s",
 				n.Name(), n.ClusterID, cluster)
 		}
 	}
@@ -106,7 +106,8 @@ func findNamespaceConflict(d Diagnosis) []Finding {
 	for _, a := range d.Polls.Now.Nodes {
 		for _, b := range d.Polls.Now.Nodes {
 			if b.HasOtherNamespace(a.Namespace) {
-				return Finding{}.describe("%s has the VERSION of %s, and %s that of %s", a.Address, a.Namespace, b.Address, b.Namespace)
+				return Finding{}.describe("the VERSION files disagree: %s has %s, but %s has %s",
+					a.Address, a.Namespace, b.Address, b.Namespace)
 			}
 		}
 	}

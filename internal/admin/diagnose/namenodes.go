@@ -12,7 +12,7 @@ import (
 
 // This file has the rules for the states of the NameNodes.
 
-const aheadFormat = "NameNode %s has applied txid %d, and the journal ends at txid %d"
+const aheadFormat = "NameNode %s has applied txid %d, but the journal ends at txid %d"
 
 // findMissedRollback finds a standby that has applied edits which a rollback has discarded. It is not enough that the
 // standby's last txid lies in a discarded range. Those txids may have been written again after the rollback, and then
@@ -27,7 +27,8 @@ func findMissedRollback(d Diagnosis) []Finding {
 	if !found {
 		return nil
 	}
-	return Finding{NameNode: n}.describe(aheadFormat+": it has edits that a rollback has discarded (txids %s), and must not become active",
+	return Finding{NameNode: n}.describe(aheadFormat+": the NameNode has edits that a rollback has discarded (txids %s), "+
+		"and must not become active",
 		n.Name(), n.LastTxID, d.loss(n).Last, discarded.Range)
 }
 
@@ -40,7 +41,7 @@ func findStandbyAhead(d Diagnosis) []Finding {
 	}
 	loss := d.loss(n)
 	f := Finding{NameNode: n}
-	alternative := "the JournalNodes were restored from a snapshot, and it may have the only copy of those edits"
+	alternative := "the JournalNodes were restored from a snapshot, and the NameNode may have the only copy of those edits"
 	if d.suspectsNodes(n) {
 		f.Loss = loss
 		f.Nodes = d.NodesAt(loss.Nodes...)
@@ -50,7 +51,7 @@ func findStandbyAhead(d Diagnosis) []Finding {
 	if n.LastTxID <= d.ReplacedUpTo() {
 		cause = "a format has replaced"
 	}
-	return f.describe(aheadFormat+". Either it has edits that %s, or %s", n.Name(), n.LastTxID, loss.Last, cause, alternative)
+	return f.describe(aheadFormat+". Either the NameNode has edits that %s, or %s", n.Name(), n.LastTxID, loss.Last, cause, alternative)
 }
 
 // standbyAhead returns the standby or observer that is furthest ahead of a majority of the nodes.
@@ -114,7 +115,7 @@ func findDeposed(d Diagnosis) []Finding {
 	case len(active) > 1:
 		return f.describe("NameNodes %s and %s are both active"+effect, active[0].Name(), active[1].Name())
 	case !d.wroteLast(active[0]) && slices.ContainsFunc(d.NameNodes, d.wroteLast):
-		return f.describe("NameNode %s is active, but another one has written since"+effect, active[0].Name())
+		return f.describe("NameNode %s is active, but another NameNode has written more recently"+effect, active[0].Name())
 	}
 	return nil
 }
@@ -182,5 +183,6 @@ func findNoStandby(d Diagnosis) []Finding {
 	if len(d.NameNodesIn(admin.NameNodeActive)) != 1 || len(d.NameNodesIn(admin.NameNodeDown)) == 0 || len(mayBeStandby) > 0 {
 		return nil
 	}
-	return Finding{}.describe("no standby NameNode is running: there is no failover, and nothing rolls the edit log or creates checkpoints")
+	return Finding{}.describe("no standby NameNode is running: failover is not possible, " +
+		"and nothing rolls the edit log or creates checkpoints")
 }

@@ -123,7 +123,7 @@ func (n *Node) addRelativeFaults(namespace admin.Namespace, loss quorum.Loss) {
 	switch {
 	case n.Error != "", n.HasFaultKind(fault.HalfUndone):
 	case n.HasOtherNamespace(namespace):
-		add(fault.OtherCluster, "has the VERSION of %s, and the journal is that of %s: it cannot take part in a failover",
+		add(fault.OtherCluster, "has a VERSION file for %s, but the journal belongs to %s: the node cannot take part in a failover",
 			n.Namespace, namespace)
 	case slices.Contains(loss.Nodes, n.Address) && n.Last < loss.Committed:
 		add(fault.WentBack, "lacks committed edits: its edit log ends at txid %d", n.Last)
@@ -177,7 +177,8 @@ func (d Diagnosis) WaitsForRoll(n Node) bool {
 func findListedTwice(d Diagnosis) []Finding {
 	for _, n := range d.Nodes {
 		if n.HasFaultKind(fault.ListedTwice) {
-			return Finding{}.describe("%s and %s resolve to the same node, which receives each NameNode call twice and rejects one",
+			return Finding{}.describe("%s and %s resolve to the same node, "+
+				"which receives each NameNode call twice and rejects the duplicate",
 				n.SameAs, n.Address)
 		}
 	}

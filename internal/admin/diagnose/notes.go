@@ -153,7 +153,7 @@ func (d Diagnosis) versionNotes() []string {
 			drift := n.Storage.Drift(other.Storage)
 			if drift != "" && !driftFound {
 				notes = append(notes,
-					fmt.Sprintf("the VERSION of %s differs from that of %s (%s): %s", n.Address, other.Address, drift, admin.DriftRemedy))
+					fmt.Sprintf("the VERSION files on %s and %s differ (%s): %s", n.Address, other.Address, drift, admin.DriftRemedy))
 				driftFound = true
 			}
 		}
@@ -166,7 +166,7 @@ func (d Diagnosis) formatNote() string {
 	if d.Replaced == nil || findFormat(d) != nil {
 		return ""
 	}
-	return d.Replaced.String() + "; 'journalnode undo-format --dry-run' shows whether they can be restored"
+	return d.Replaced.String() + "; 'journalnode undo-format --dry-run' shows whether those edits can be restored"
 }
 
 func (d Diagnosis) holesNote() string {

@@ -15,7 +15,8 @@ func findOtherLists(d Diagnosis) []Finding {
 	standbys := admin.InState(all, admin.NameNodeStandby, admin.NameNodeObserver)
 	var findings []Finding
 	for _, n := range slices.Concat(standbys, admin.InState(all, admin.NameNodeActive)) {
-		text := fmt.Sprintf("%s: it can use %d of those, and needs %d", describeList(n), countUsableNodes(n, d.Nodes), ownMajority(n))
+		text := fmt.Sprintf("%s: it can use %d of the nodes in its list, and needs %d",
+			describeList(n), countUsableNodes(n, d.Nodes), ownMajority(n))
 		findings = append(findings, Finding{Text: text, NameNode: n})
 	}
 	return findings
@@ -56,7 +57,7 @@ func countUsableNodes(n admin.NameNode, running []Node) int {
 func ownMajority(n admin.NameNode) int { return quorum.Majority(len(n.OwnList.Addresses)) }
 
 func describeList(n admin.NameNode) string {
-	return fmt.Sprintf("NameNode %s is running with a different list of JournalNodes from the site files, %v", n.Name(),
+	return fmt.Sprintf("NameNode %s is running with a different list of JournalNodes from the site files (its list is %v)", n.Name(),
 		n.OwnList.Addresses)
 }
 
@@ -70,7 +71,7 @@ func (d Diagnosis) lostOwnMajority(stopping, staying []Node) string {
 			after = max(before-1, n.OwnList.OthersUp)
 		}
 		if before >= ownMajority(n) && after < ownMajority(n) {
-			return fmt.Sprintf("%s: it could use only %d of those, and needs %d", describeList(n), after, ownMajority(n))
+			return fmt.Sprintf("%s: it could use only %d of the nodes in its list, and needs %d", describeList(n), after, ownMajority(n))
 		}
 	}
 	return ""

@@ -49,7 +49,8 @@ func SafeWithout(journals []Diagnosis, name string, stops func(Node) bool) ([]Re
 	}
 	if len(verdicts) == 0 {
 		slices.Sort(known)
-		return nil, fmt.Errorf("%s is not one of the nodes: %s", name, strings.Join(slices.Compact(known), ", "))
+		return nil, fmt.Errorf("%s is not one of the JournalNodes in dfs.namenode.shared.edits.dir: %s",
+			name, strings.Join(slices.Compact(known), ", "))
 	}
 	slices.SortStableFunc(verdicts, func(a, b Restart) int { return falseFirst(a.Safe, b.Safe) })
 	return verdicts, nil
@@ -68,7 +69,7 @@ func (d Diagnosis) CheckRestart(stops func(Node) bool) Restart {
 		if !n.Dependable {
 			problem := n.Problems[0]
 			if n.outBySegments {
-				problem = "its segments show that it receives no edits, and " + problem
+				problem = "its segments show that it receives no edits; " + problem
 			}
 			problems = append(problems, n.Address+": "+problem)
 			r.Faults[n.Address] = n.WorstFault()

@@ -16,7 +16,7 @@ import (
 func (d Diagnosis) CheckRoll() error {
 	switch {
 	case d.Idle:
-		return fmt.Errorf("no NameNode has a segment open on a majority (%d nodes)", d.Majority)
+		return fmt.Errorf("no NameNode has a segment open on a majority of the nodes (at least %d)", d.Majority)
 	case d.Dependable() < d.Majority:
 		return fmt.Errorf("a roll would abort the NameNode: it can use only %d of %d nodes, and needs %d",
 			d.Dependable(), len(d.Nodes), d.Majority)
@@ -25,7 +25,7 @@ func (d Diagnosis) CheckRoll() error {
 	// in its own list does not count, because nothing shows that the node receives edits.
 	for _, n := range admin.InState(d.WithOtherLists(), admin.NameNodeActive) {
 		if d.Dependable() < ownMajority(n) {
-			return fmt.Errorf("%s: it needs %d of those for a roll, and only %d are known to receive its edits",
+			return fmt.Errorf("%s: it needs %d of the nodes in its list for a roll, and only %d are known to receive its edits",
 				describeList(n), ownMajority(n), d.Dependable())
 		}
 	}
@@ -61,7 +61,8 @@ func (d Diagnosis) ConfirmedWriter() (admin.NameNode, error) {
 	case len(doubts) == 0:
 		return admin.NameNode{}, errors.New("no NameNode in the site files is active")
 	}
-	return admin.NameNode{}, fmt.Errorf("cannot tell which NameNode is writing, and a roll would abort one that was replaced: %s; "+
+	return admin.NameNode{}, fmt.Errorf("cannot tell which NameNode is writing, "+
+		"and a NameNode that was replaced in a failover would abort if asked to roll: %s; "+
 		"see 'journalnode status'", strings.Join(doubts, "; "))
 }
 

@@ -88,7 +88,7 @@ func (proc Proc) readRestrictedFiles(p *Process, listeners []Listener) error {
 		return err
 	}
 	if !SameFile(proc.path(p.PID, "root"), "/") {
-		return errors.New("it runs in another container, which has different paths")
+		return errors.New("the process runs in another container, which has different paths")
 	}
 	files, err := os.ReadDir(proc.path(p.PID, "fd"))
 	if err != nil {

@@ -50,7 +50,7 @@ func Advise(d diagnose.Diagnosis, facts Facts) Advice {
 	}
 	if q := advice.Question; q != nil {
 		if names := a.otherWorkingJournals(); len(names) > 0 {
-			q.Text = fmt.Sprintf("The nodes also serve a working NameNode of %s. %s", joinNames(names), q.Text)
+			q.Text = fmt.Sprintf("These JournalNodes also serve a working NameNode of %s. %s", joinNames(names), q.Text)
 		}
 	}
 	if advice.Next == nil {
@@ -63,7 +63,7 @@ func Advise(d diagnose.Diagnosis, facts Facts) Advice {
 // which stop a node. The two journals' steps cannot be combined: each list was checked against the present state, which
 // the other list would change.
 func Postponed(journal, first string) Advice {
-	return run("", Step{Command: "journalnode status --journal " + shell.Quote(journal), Note: "after the steps for " + first})
+	return run("", Step{Command: "journalnode status --journal " + shell.Quote(journal), Note: "run this after the steps for " + first})
 }
 
 var showNodeList = Step{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir"}
@@ -76,7 +76,8 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 		return a.forFormat(f.Undo)
 	case diagnose.ForeignNameNode:
 		return run(a.hostOf(f.NameNode), showNodeList).thenAsk(OtherCluster,
-			"Is NameNode %s meant to use this journal, and which of the two has the right namespace? Do not format anything.",
+			"Is NameNode %s meant to use this journal, and is the NameNode's namespace or the journal's the right one? "+
+				"Do not format anything.",
 			f.NameNode.Name())
 	case diagnose.NamespaceConflict:
 		return ask(OtherCluster, "Which namespace is in the NameNodes' VERSION files? Do not format anything.")
@@ -97,7 +98,7 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 	case diagnose.Hole:
 		return a.forHole(f.Range)
 	case diagnose.Deposed, diagnose.SegmentClosed:
-		return a.restartNameNode(f.NameNode, "no edit is lost")
+		return a.restartNameNode(f.NameNode, "no edit is lost by this restart")
 	case diagnose.OtherList:
 		return a.forOtherList(f.NameNode)
 	case diagnose.DeniedSegments:
@@ -105,11 +106,12 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 	case diagnose.ScarceSegment:
 		return a.onNodes(f.Nodes, repair)
 	case diagnose.RefusedGap:
-		return ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied edits that were dropped?")
+		return ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied edits that a rollback, "+
+			"a format or a recovery discarded?")
 	case diagnose.RefusedAgain:
 		return ask(RefusedStart, "Why can that NameNode not read the last edits?")
 	case diagnose.UnknownWriter:
-		return ask(StatusCommand, "Are these the current site files of the NameNodes?")
+		return ask(StatusCommand, "Is this command using the same site files as the NameNodes?")
 	case diagnose.DeadActive: // A NameNode that is in safe mode and hidden by a firewall looks the same, so no step is safe.
 		return ask(DeadActive, "Is the machine of each unreachable NameNode switched off? Do not force a failover until you know.")
 	case diagnose.StandbyCannotRead:
@@ -126,9 +128,9 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 
 // RestartBackup is the last step in undoing a format.
 var RestartBackup = Step{
-	On:      "the machine of 'backup --every', if there is one",
+	On:      "the machine that runs 'backup --every', if there is one",
 	Command: "systemctl restart gojn-backup",
-	Note:    "it exited because of the format",
+	Note:    "the backup service exited because of the format",
 }
 
 // forFormat advises undoing a format only if that is clearly what the operator wants: the undo has begun, or a majority
@@ -152,13 +154,14 @@ func (a adviser) forFormat(plan quorum.LikelyUndo) Advice {
 		return a.forNodes(silent)
 	case plan.Possible != quorum.Yes:
 		return ask(Reinitialize, "Too few nodes have a copy of the old journal to undo the format. "+
-			"Was it a mistake, and which NameNode has all edits?")
+			"Was the format a mistake, and which NameNode has all edits?")
 	case plan.DiscardsEdits:
 		return ask(Format, "Was the format a mistake, and may all changes since the format be lost?")
 	case len(plan.Left) == 0:
 		return ask(Format, "Was the format a mistake?")
 	case !plan.MajorityRestored && slices.ContainsFunc(a.NameNodes, admin.NameNode.IsRunning):
-		return ask(Format, "The undo cannot continue while a NameNode of %s is running. May all of them be stopped?", a.Journal)
+		return ask(Format, "Undoing the format cannot continue while a NameNode of %s is running. May all its NameNodes be stopped?",
+			a.Journal)
 	}
 	undo := func(dir string) fault.Remedy {
 		r := fault.Fault{Kind: fault.HalfUndone}.Remedy(dir)
@@ -209,8 +212,10 @@ func (a adviser) forStandbyAhead(f diagnose.Finding) Advice {
 	if len(f.Loss.Holders) > 0 {
 		return a.forLostEdits(f)
 	}
-	return ask(StandbyAhead, "Were the last edits of NameNode %s dropped on purpose? Do not stop it until you know. "+
-		"If not, does the directory of another NameNode have even later edits?", f.NameNode.Name())
+	return ask(StandbyAhead, "Were the last edits of NameNode %s dropped from the journal on purpose? "+
+		"Do not stop that NameNode until you know. If the loss was not intended, "+
+		"does the directory of another NameNode have even later edits?",
+		f.NameNode.Name())
 }
 
 // forPurged advises bootstrapping the NameNode that needs purged edits. If no NameNode is active, another one must
@@ -251,7 +256,7 @@ func (a adviser) forOtherList(n admin.NameNode) Advice {
 	if n.State == admin.NameNodeActive { // The safe way to restart an active NameNode depends on how the list changed.
 		return show.thenAsk(OldList, "Are you adding, removing or moving nodes, or are the site files of one host outdated?")
 	}
-	advice := a.restartNameNode(n, "if its site files have the right list")
+	advice := a.restartNameNode(n, "restart only if this NameNode's site files list the right JournalNodes")
 	advice.Next = run(a.hostOf(n), append(show.Next, advice.Next...)...).Next
 	return advice
 }

@@ -58,13 +58,14 @@ func (a adviser) saveNamespace(n admin.NameNode) Advice {
 	}
 	if a.MayBeDeposed(n) {
 		return ask(SaveNamespace,
-			"NameNode %s must save its namespace, but would abort if another NameNode has taken over. Has one?", n.Name())
+			"NameNode %s must save its namespace, but would abort if another NameNode has taken over. Has there been a failover?", n.Name())
 	}
 	if err := a.CheckRoll(); n.State == admin.NameNodeActive && err != nil { // Saving rolls the edits.
 		if first := a.forNodes(a.nodesWithWorstFault(fault.NotRunning)); !first.isEmpty() {
 			return first
 		}
-		return ask(SaveNamespace, "NameNode %s must save its namespace, but %v. Is it saving already? Do not restart it.", n.Name(), err)
+		return ask(SaveNamespace, "NameNode %s must save its namespace, but %v. Is a save already in progress? "+
+			"Do not restart the NameNode.", n.Name(), err)
 	}
 	command := dfsadmin(n.Address) // With the nameservice, dfsadmin would call all NameNodes.
 	if n.SafeMode {
@@ -85,11 +86,11 @@ func (a adviser) restartNameNode(n admin.NameNode, note string) Advice {
 	case !n.HasReported():
 		return askWhyUnreported(n)
 	case n.State == admin.NameNodeActive && !deposed && !a.Has(diagnose.SegmentClosed):
-		return ask(RestartNameNode, "Which NameNode became active last? Only the other one may be restarted.")
+		return ask(RestartNameNode, "Which NameNode became active last? Only the other NameNode may be restarted.")
 	case !a.HasAllEditsAfter(n.CheckpointTxID) && len(a.NameNodesIn(admin.NameNodeActive)) < 2:
 		// Some edits may exist only in its memory. If another NameNode had taken over, that one would have them too.
 		return ask(MissingSegments, "NameNode %s needs a restart, but the journal lacks edits after its fsimage at txid %d. "+
-			"Does a NameNode's directory or a backup have them?", n.Name(), n.CheckpointTxID)
+			"Does a NameNode's directory or a backup have those edits?", n.Name(), n.CheckpointTxID)
 	case a.RollingUpgrade != quorum.No:
 		return ask(RestartNameNode, "NameNode %s needs a restart, but a rolling upgrade may be in progress. "+
 			"With which release and options must it start?", n.Name())
@@ -122,7 +123,7 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 		case source.Address == target.Address:
 		case source.CheckpointTxID > active.LastTxID, !a.HasAllEditsAfter(source.LastTxID):
 			return ask(Bootstrap, "NameNode %s is also out of sync with the journal, so a bootstrap must not copy its fsimage. "+
-				"May it be stopped?", source.Name())
+				"May that NameNode be stopped?", source.Name())
 		case !a.HasAllEditsAfter(source.CheckpointTxID):
 			return a.saveNamespace(source)
 		}
@@ -133,10 +134,10 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 	}
 	return run(a.hostOf(target),
 		Step{Command: "ls OWN_DIR/current/VERSION",
-			Note: "OWN_DIR: its dfs.namenode.name.dir; copy a separate dfs.namenode.edits.dir first"},
+			Note: "replace OWN_DIR with dfs.namenode.name.dir; if dfs.namenode.edits.dir is separate, back it up first"},
 		Step{Command: "systemctl stop " + nameNodeUnit},
 		Step{Command: "cp -a OWN_DIR/. OWN_DIR.$(date +%s)"},
-		Step{Command: asOwner("OWN_DIR", "hdfs namenode -bootstrapStandby -force"), Note: "as the owner"},
+		Step{Command: asOwner("OWN_DIR", "hdfs namenode -bootstrapStandby -force"), Note: "runs as the owner of the name directory"},
 		Step{Command: "systemctl start " + nameNodeUnit})
 }
 
@@ -169,7 +170,7 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	// A failover would also end a safe mode that the operator has entered.
 	if !active.HasReported() || active.SafeMode || len(standbys) == 0 {
 		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back into the quorum, "+
-			"and the NameNodes are not known to be ready for a failover. When can you afford either?", node.Address)
+			"and the NameNodes are not known to be ready for a failover. When can you afford a failover or a restart?", node.Address)
 	}
 	note := "a roll does not help"
 	if active.AutomaticFailover {
@@ -189,7 +190,7 @@ func (a adviser) activate() Advice {
 	case a.Dependable() < a.Majority, a.Has(diagnose.UnknownWriter, diagnose.RefusedGap, diagnose.RefusedAgain):
 		return Advice{}
 	case a.majorityMayHaveLostEdits() && len(a.NameNodes) > 1:
-		return ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the last ones. "+
+		return ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the last edits. "+
 			"Which NameNode was active last?")
 	case len(standbys) > 0 && len(a.NameNodes) > 1 && a.ReplacedUpTo() > slices.MaxFunc(a.Nodes, byLastTxID).Last:
 		// A standby reads its own directory's edits only when it takes over, so its txid does not show that it has them.
@@ -197,7 +198,7 @@ func (a adviser) activate() Advice {
 			"Were those edits dropped on purpose, and which NameNode was active last?", a.ReplacedUpTo())
 	case len(standbys) > 0 && standbys[0].AutomaticFailover:
 		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + zkfcUnit,
-			Note: "if it is running, check its log and ZooKeeper. Start the other ZKFCs when status exits with 0"})
+			Note: "if the ZKFC is already running, check its log and ZooKeeper. Start the other ZKFCs when status exits with 0"})
 	case len(standbys) > 0:
 		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
 	case len(starting) > 0:
@@ -259,20 +260,20 @@ func (a adviser) startNameNodes() Advice {
 			"lose newer edits. Has each stopped NameNode (%s) been active or bootstrapped since the format?", replaced, joinNames(hosts))
 	}
 	return run(joinNames(hosts),
-		Step{Command: "systemctl start " + nameNodeUnit, Note: "if it aborts again, look up its error in troubleshooting.md"})
+		Step{Command: "systemctl start " + nameNodeUnit, Note: "if the NameNode aborts again, look up its error in troubleshooting.md"})
 }
 
 func waitForStart(n admin.NameNode) Advice {
-	return run("", Step{Command: "journalnode status", Note: "when " + n.Name() + " has loaded its namespace"})
+	return run("", Step{Command: "journalnode status", Note: "run this again after NameNode " + n.Name() + " has loaded its namespace"})
 }
 
 func askWhyStuck(n admin.NameNode) Advice {
 	return ask(CannotRead, "Can the host of NameNode %s reach the JournalNodes' HTTP ports, and what does its log report? "+
-		"Do not fail over to it.", n.Name())
+		"Do not fail over to that NameNode.", n.Name())
 }
 
 func askWhyUnreported(n admin.NameNode) Advice {
-	return ask(RestartNameNode, "NameNode %s has not reported its whole state (%s). Is it busy? If so, wait for it.", n.Name(), n.Error)
+	return ask(RestartNameNode, "NameNode %s has not reported its full state (%s). Is it busy? If so, wait for it.", n.Name(), n.Error)
 }
 
 func (a adviser) onlyActive() (admin.NameNode, bool) {

@@ -54,8 +54,8 @@ func (a adviser) forNodes(nodes []diagnose.Node) Advice {
 func (a adviser) forNode(n diagnose.Node) Advice {
 	if n.Forbidden {
 		return ask(StatusCommand,
-			"%s denies this user or host access to its HTTP port, and may be healthy. "+
-				"Can you run status as a user and on a host that it allows?", n.Address)
+			"%s may be healthy, but denies this user or host access to its HTTP port. "+
+				"Can you run status as a user and on a host that the node allows?", n.Address)
 	}
 	worst := n.WorstFault()
 	affected := a.nodesWithWorstFault(worst.Kind)
@@ -76,7 +76,7 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 	case fault.LacksSegments:
 		if n.Health == nil || n.Health.Sync == nil { // An offline repair would not help: stopping the node creates a new gap.
 			return ask(NotFetched, "%s lacks segments, and may not be downloading them from the other nodes. "+
-				"Is dfs.journalnode.enable.sync true there?", n.Address)
+				"Is dfs.journalnode.enable.sync set to true on that node?", n.Address)
 		}
 		if n.Health.Sync.WaitingSegments > 0 { // Only the next edit tells the node that they are committed, and HDFS may be idle.
 			return run("", append(a.roll().Next, onAnyHost(worst).Next...)...)
@@ -114,7 +114,7 @@ func (a adviser) nodesWithWorstFault(kind fault.Kind) []diagnose.Node {
 func (a adviser) startNode(dir string) fault.Remedy {
 	r := fault.Fault{Kind: fault.NotRunning}.Remedy(dir)
 	if a.Count(func(n diagnose.Node) bool { return n.Kind == admin.Java }) > 0 {
-		r.Note += ". If a repair has left it stopped, switch it to gojn first"
+		r.Note += ". If a repair has left the node stopped, switch it to gojn first"
 	}
 	return r
 }
@@ -159,7 +159,8 @@ func (a adviser) forNoVote(n diagnose.Node) Advice {
 		return a.finishRepair(n)
 	}
 	return ask(CopiedFiles,
-		"Do the files that were copied into the directory of %s belong together, and do they have the last edits?", n.Address)
+		"Do the files that were copied into the directory of %s come from one consistent copy, and do they contain the last edits?",
+		n.Address)
 }
 
 // forWipedMajority returns the advice for a journal in which so many nodes are wiped that no NameNode can become
@@ -175,9 +176,10 @@ func (a adviser) forWipedMajority() Advice {
 	}
 	acceptLoss := ""
 	if a.VoteRemedyFor(best) == quorum.FindEdits { // allow-vote refuses without --accept-loss.
-		acceptLoss = " No node that votes has any edits: do you accept the loss of later edits that no NameNode has?"
+		acceptLoss = " No node that takes part in failovers has any edits: do you accept the loss of later edits that no NameNode has?"
 	}
-	return ask(LostDisks, "No NameNode can become active until %s is allowed to vote. The nodes end at txid %d, and later edits may have "+
+	return ask(LostDisks, "No NameNode can become active until %s is allowed to vote (take part in failovers). "+
+		"The nodes' edit logs end at txid %d, and later edits may have "+
 		"been acknowledged. Are the old directories permanently lost, and which NameNode was active last?%s",
 		best.Address, slices.MaxFunc(a.Nodes, byLastTxID).Last, acceptLoss)
 }
@@ -204,5 +206,5 @@ func (a adviser) lackingLastEdits() []diagnose.Node {
 
 func askForLastEdits(nodes []diagnose.Node) Advice {
 	return ask(LastEdits, "The last edits are missing or corrupt on %s, and perhaps on every node. Which NameNode was active last, and "+
-		"does its directory have them?", nodeNames(nodes))
+		"does its directory have those edits?", nodeNames(nodes))
 }

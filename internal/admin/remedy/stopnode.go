@@ -56,7 +56,8 @@ func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 		}
 		journals = append(journals, d.Journal)
 	}
-	return ask(StopNode, "The repair of %s needs downtime of %s, whose NameNode cannot spare that node. When may its NameNodes be stopped?",
+	return ask(StopNode, "The repair of %s needs downtime of %s, whose NameNode would lose its quorum without that node. "+
+		"When may the affected NameNodes be stopped?",
 		nodes[0].Address, joinNames(journals))
 }
 
@@ -156,7 +157,8 @@ func (a adviser) stopAndApply(n diagnose.Node, remedy nodeRemedy) []Step {
 		votes := fmt.Sprintf("test -e %s && ! grep -s ^withheld %s",
 			inCurrent(dir, storage.PromisedName), shell.Quote(path.Join(dir, storage.VoteName)))
 		steps = append(steps, Step{Command: votes, Chained: true,
-			Note: "if the node stays stopped, it needs gojn: the Java JournalNode would take part in failovers despite lost data"})
+			Note: "if the node stays stopped, switch it to gojn before you start it: " +
+				"the Java JournalNode would take part in failovers despite lost data"})
 	}
 	steps = append(steps, Step{Command: "systemctl start " + fault.Unit, Chained: !n.IsGojn()})
 	if slices.ContainsFunc(steps, hasPlaceholder) {
@@ -176,7 +178,7 @@ func hasPlaceholder(step Step) bool {
 
 // explainPlaceholder sets needsDir and adds an explanation to the note if the step contains editsDirPlaceholder.
 func explainPlaceholder(step Step) Step {
-	const explanation = editsDirPlaceholder + ": the node's dfs.journalnode.edits.dir, which it has not reported"
+	const explanation = "replace " + editsDirPlaceholder + " with the node's dfs.journalnode.edits.dir, which the node has not reported"
 	if hasPlaceholder(step) {
 		step.Note = strings.TrimPrefix(step.Note+". "+explanation, ". ")
 		step.needsDir = true

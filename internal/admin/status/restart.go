@@ -66,7 +66,7 @@ func DecideRestart(
 		})
 		if len(unlisted) > 0 {
 			verdicts[0].Safe = false
-			verdicts[0].Reason = "the journals of " + strings.Join(unlisted, ", ") + " could not be listed, and one that the site " +
+			verdicts[0].Reason = "the journals of " + strings.Join(unlisted, ", ") + " could not be listed, and a journal that the site " +
 				"files do not name may lose its quorum; raise --timeout, or name all journals with --journal"
 		}
 		return journals, verdicts, nil

@@ -46,7 +46,7 @@ func NewRoller(c *admin.Cluster, notef func(format string, args ...any)) *Roller
 // rollWriter asks the journal's writer, and no other NameNode, to roll its edit log.
 func rollWriter(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis) (nameNode string, segment storage.TxID, err error) {
 	if _, err := c.ConfiguredNameNodes(d.Polls.Now.Journal); err != nil {
-		return "", 0, fmt.Errorf("the NameNodes are not known: %w; use their site files with --config, "+
+		return "", 0, fmt.Errorf("cannot determine the NameNodes: %w; specify the NameNodes' configuration directory with --config, "+
 			"or run 'hdfs dfsadmin -rollEdits'", err)
 	}
 	writer, err := d.ConfirmedWriter()

@@ -51,7 +51,7 @@ func Listener(log *slog.Logger) journal.Listener {
 			log.Error("log segments are missing: their files were removed from the disk", "segments", len(e.Segments),
 				"first", e.Segments[0].Name, "last", e.Segments[len(e.Segments)-1].Name)
 		case journal.SegmentSetAside:
-			log.Warn("log segment set aside", "name", e.Name, "suffix", e.Suffix)
+			log.Warn("log segment set aside: its file was renamed and is no longer used", "name", e.Name, "suffix", e.Suffix)
 		case journal.FileAltered:
 			level := slog.LevelInfo
 			if e.Routine { // The roll, purge or download that altered the file is logged separately.
@@ -84,7 +84,7 @@ func Listener(log *slog.Logger) journal.Listener {
 		case journal.RecoveryAccepted:
 			log.Info("accepted recovery", "state", e.State, "epoch", e.Epoch, "downloaded", e.Downloaded, "url", e.From)
 		case journal.SourceFailed:
-			log.Warn("cannot download the segment of a recovery from another node: trying the rest", "state", e.State,
+			log.Warn("cannot download the segment of a recovery from another node: trying the remaining nodes", "state", e.State,
 				"url", e.From, "error", e.Err)
 		case journal.SpaceShort:
 			log.Error("not enough disk space", "problem", e.Problem, "free_bytes", e.Free.FreeBytes, "free_inodes", e.Free.FreeInodes,
@@ -94,14 +94,14 @@ func Listener(log *slog.Logger) journal.Listener {
 		case journal.EditsCacheLost:
 			log.Info("the cache of recent edits was emptied: standby NameNodes read older edits over HTTP", "reason", e.Reason)
 		case journal.UpgradeAbandoned:
-			log.Warn("an unfinished upgrade was undone: the journal is as it was before", "reason", e.Reason)
+			log.Warn("an unfinished upgrade was undone: the journal is back in its pre-upgrade state", "reason", e.Reason)
 		case journal.VoteWithheld:
 			log.Error("the journal does not know what it has promised, because it is new or was emptied: " +
-				"it does not vote until a NameNode starts a log segment on this node, " +
-				"or most of the other nodes report that they have never promised anything")
+				"this node takes no part in failovers until a NameNode starts a log segment on it, " +
+				"or most of the other nodes report that they have never promised an epoch")
 		case journal.VoteGranted:
 			if e.Note != "" {
-				log.Warn("the journal votes because of 'journalnode allow-vote', although it does not know what it has promised",
+				log.Warn("the journal votes because of 'journalnode allow-vote', although its last promised epoch is unknown",
 					"note", e.Note)
 			} else {
 				log.Info("the journal votes again in failovers and recoveries")
@@ -115,7 +115,7 @@ func Listener(log *slog.Logger) journal.Listener {
 				"op", e.Call, "client", e.Client, "class", javaerr.ClassOf(e.Err), "error", e.Err)
 		case journal.PurgedAsked:
 			refusals.Log(slog.LevelWarn, jid+" purged "+e.Client, "a NameNode asks for edits that are purged: if it reports a gap in the "+
-				"edit log, copy its directories and run 'hdfs namenode -bootstrapStandby' there",
+				"edit log, back up its directories and run 'hdfs namenode -bootstrapStandby' on its host",
 				"jid", jid, "client", e.Client, "from", e.From, "oldest", e.Oldest,
 				"remedy", "first run 'journalnode status', which checks whether a bootstrap is safe")
 		case journal.Purged:

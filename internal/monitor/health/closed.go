@@ -28,7 +28,7 @@ func addClosedJournalScan(h *jnserver.JournalHealth, c inspect.ClosedJournal) {
 		h.Formatted = s.Formatted()
 		h.OpenError = fault.KindOfReadError(err).Errorf("%s", javaerr.Plain(err.Error()))
 	} else if !s.Votes() {
-		h.VoteError = errors.New("the journal does not vote in failovers: its directory has no reliable record of the last promised epoch")
+		h.VoteError = errors.New("the node takes no part in failovers: its directory has no reliable record of the last promised epoch")
 	}
 	if len(s.Segments) > 0 {
 		h.OldestTxID = s.Segments[0].First

@@ -36,7 +36,7 @@ func nodeInQuorum(journals []peerwatch.Journal, pending []string, refused jnserv
 		case j.InQuorum:
 			reasonsFor = append(reasonsFor, j.JournalID+": "+j.Reason)
 		case j.NoUsableMajority && anyInQuorum:
-			reasonsFor = append(reasonsFor, j.JournalID+": is ignored, because no majority of the nodes can serve this journal")
+			reasonsFor = append(reasonsFor, j.JournalID+": this journal is ignored, because too few nodes can serve it to form a quorum")
 		default:
 			reasonsAgainst = append(reasonsAgainst, j.JournalID+": "+j.Reason)
 		}

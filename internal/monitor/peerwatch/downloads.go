@@ -77,7 +77,7 @@ func (w *Watch) TryDownloads(ctx context.Context) bool {
 		// Log only changes. Error texts are not compared, because they may contain a varying port or time.
 		switch last := before[peer]; {
 		case result.Error != "" && (last.Error == "" || result.Reachable != last.Reachable):
-			w.cfg.Logger.Warn("segments cannot be downloaded from another node, which a recovery may need",
+			w.cfg.Logger.Warn("segments cannot be downloaded from another node, so a failover that needs them may fail",
 				"peer", peer, "error", result.Error)
 		case result.Error == "" && last.Error != "":
 			w.cfg.Logger.Info("segments can be downloaded from the other node again", "peer", peer)

@@ -113,14 +113,14 @@ func namespaceMismatchFault(s *journal.Snapshot, kept []formatcopy.Record, their
 		}
 		if k.Undo != nil {
 			return fault.HalfUndone.Errorf(
-				"a format is undone here, and not yet on most other nodes: 'journalnode status' names those that are left")
+				"a format is undone here, and not yet on most other nodes: 'journalnode status' lists the remaining nodes")
 		}
 		return fault.HalfUndone.Errorf(
 			"the journal was reformatted here, but most nodes have the old journal: the format must still be undone on this node",
 		).WithRemedy(s.Root)
 	}
-	return fault.OtherCluster.Errorf("this node can never vote in a failover: %s belongs to namespace %d of cluster %s, "+
-		"and most nodes have namespace %d of cluster %s; "+
+	return fault.OtherCluster.Errorf("this node can never vote (take part) in a failover: %s belongs to namespace %d of cluster %s, "+
+		"but most nodes have namespace %d of cluster %s; "+
 		"correct this node's edits directory, or follow the steps from 'journalnode status'",
 		s.Root, s.Info.NamespaceID, s.Info.ClusterID, theirs.NamespaceID, theirs.ClusterID)
 }

@@ -153,11 +153,11 @@ func (r quickPollResult) leftOutReason(n quorum.Node, earlier quickPollResult, s
 	hadTimeToOpen := r.at.Sub(since) >= quickPollInterval
 	switch {
 	case n.Promised > r.localGeneration.promised && unchanged:
-		return "has promised a higher epoch"
+		return "has promised a higher epoch than this node"
 	case n.Writing == quorum.No && (unchanged || (behind && hadTimeToOpen)):
 		return "has no segment open"
 	case n.Writing == quorum.Yes && !n.LacksProgress && n.Last < earlier.lastTxID && unchanged:
-		return "gets no edits"
+		return "receives no edits"
 	}
 	return ""
 }

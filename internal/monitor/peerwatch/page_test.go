@@ -97,7 +97,7 @@ func TestPageViewShowsLeftOutPeer(t *testing.T) {
 		}
 		next(peerWritingAt(2), "")
 		next(peerWritingAt(3), "")
-		next(peerWritingAt(3), "gets no edits")
+		next(peerWritingAt(3), "receives no edits")
 		next(closed, "has no segment open")
 	})
 }

@@ -127,18 +127,19 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 		reason = "this node " + f.conflict.text
 	case f.polledAt.IsZero():
 		why.Kind = ""
-		reason = "not known yet: the other nodes are being asked; " + p.Reason
+		reason = "not known yet: the other nodes are still being polled; " + p.Reason
 	case alone:
 		reason = p.Reason + " (no other node can be asked whether a NameNode is writing: dfs.namenode.shared.edits.dir is not set here)"
 	case f.err != nil:
-		reason = fmt.Sprintf("%s; the other nodes are not known: %v", p.Reason, f.err)
+		reason = fmt.Sprintf("%s; cannot determine the other JournalNodes: %v", p.Reason, f.err)
 	case quorum.NoWriter(f.others.Nodes, all) == quorum.Yes:
 		why.Kind = ""
 		reason = "not known yet: polling the other nodes again to confirm that no NameNode is writing"
 	case open >= 0:
-		reason = fmt.Sprintf("%s; %s may have the active NameNode's segment open", p.Reason, f.others.Answers[open].Name)
+		reason = fmt.Sprintf("%s; meanwhile, %s may have the active NameNode's segment open", p.Reason, f.others.Answers[open].Name)
 	default:
-		reason = fmt.Sprintf("%s; only %d of %d nodes report that they have no segment open", p.Reason, closed, f.others.Nodes)
+		reason = fmt.Sprintf("%s; a NameNode may be writing, because only %d of %d nodes report that they have no segment open",
+			p.Reason, closed, f.others.Nodes)
 		for _, n := range all {
 			if n.Writing == quorum.Unknown {
 				reason += "; " + n.Error

@@ -297,7 +297,7 @@ func TestQuorumWithoutOpenSegment(t *testing.T) {
 		time.Sleep(2*idlePollInterval + tickInterval)
 		s.wantInQuorum(true, "no NameNode is writing")
 		s.elect()
-		s.wantInQuorum(false, "the other nodes are being asked")
+		s.wantInQuorum(false, "the other nodes are still being polled")
 		s.setPeerResponse(unreachablePeer)
 		time.Sleep(tickInterval)
 		s.wantInQuorum(false, "only 1 of 3 nodes report that they have no segment open; connection refused")
@@ -337,7 +337,7 @@ func TestQuorumWithUnknownPeers(t *testing.T) {
 	withFixture(t, func(s *fixture) {
 		s.locked(func() { s.err = errors.New("no qjournal://\nURI") })
 		time.Sleep(2 * idlePollInterval)
-		s.wantInQuorumFor(time.Minute, false, "are not known: no qjournal:// URI")
+		s.wantInQuorumFor(time.Minute, false, "other JournalNodes: no qjournal:// URI")
 		s.locked(func() { s.err = fmt.Errorf("%w ns1", peers.ErrNotConfigured) })
 		time.Sleep(idlePollInterval)
 		s.wantInQuorumFor(slowPollInterval+time.Minute, true, "no NameNode has ever written here")

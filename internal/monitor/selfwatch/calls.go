@@ -83,7 +83,7 @@ func (c runningCall) observe(op string, number uint64, now time.Time) runningCal
 
 func (c runningCall) warningText() string {
 	if c.op == core.OpAccept {
-		return "a call has not ended yet: the disk is slow or hangs, or the node that a segment is downloaded from"
+		return "a call has not ended yet: either the disk or a segment download from another node is slow or hangs"
 	}
 	return "a call has not ended yet: the disk is slow or hangs"
 }

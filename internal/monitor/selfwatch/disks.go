@@ -65,7 +65,7 @@ func (w *diskWatch) measure(dir string) {
 	info, err := w.fsys.Statfs(dir)
 	before, after := w.recordMeasurement(dir, info, err)
 	if before.unresponsive {
-		w.log.Info("the disk of an edits directory answers again", "dir", dir,
+		w.log.Info("the disk of an edits directory is responding again", "dir", dir,
 			"waited_ms", time.Since(before.pendingSince).Milliseconds())
 	}
 	attrs := []any{"dir", dir, "free_bytes", after.FreeBytes, "total_bytes", after.TotalBytes, "free_inodes", after.FreeInodes}
@@ -76,7 +76,7 @@ func (w *diskWatch) measure(dir string) {
 		}
 		w.log.Warn("the disk will be full soon", attrs...)
 	case before.nearlyFull && !after.nearlyFull:
-		w.log.Info("the disk has room again", attrs...)
+		w.log.Info("the disk has enough free space again", attrs...)
 	}
 }
 

@@ -51,10 +51,10 @@ func TestDiskWatch(t *testing.T) {
 		}
 		mem.SetInfo(vfs.FSInfo{FreeBytes: 50, TotalBytes: 100})
 		time.Sleep(time.Minute)
-		count("the disk has room again", 1)
+		count("the disk has enough free space again", 1)
 		close(hangs)
 		time.Sleep(time.Minute)
-		count("answers again", 1)
+		count("is responding again", 1)
 		cancel()
 		time.Sleep(inspectInterval)
 	})

@@ -35,12 +35,12 @@ func watchPauses(ctx context.Context, now func() time.Time, onTick func(time.Tim
 // logPause logs a pause, given how far a sleep overran according to the monotonic clock and the wall clock. Only the
 // wall clock advances while the machine is suspended.
 func logPause(log *slog.Logger, monotonic, wall time.Duration) {
-	const paused = "the node was paused: it was stopped by a signal, or its machine or container stood still"
+	const paused = "the node was paused: it was stopped by a signal, or its machine or container was frozen"
 	switch {
 	case monotonic >= longPause:
 		log.Warn(paused, "paused_ms", monotonic.Milliseconds())
 	case wall >= longPause:
-		log.Warn("the node was paused with its machine, or the clock was set forward", "paused_ms", wall.Milliseconds())
+		log.Warn("the node was paused: its machine was suspended, or the clock was set forward", "paused_ms", wall.Milliseconds())
 	case monotonic >= shortPause:
 		log.Info(paused, "paused_ms", monotonic.Milliseconds())
 	}

@@ -25,7 +25,7 @@ func TestPauses(t *testing.T) {
 		}
 		logPause(logging.NewLogger(log), 0, time.Hour)
 		if len(log.Matching("was paused")) != 3 || len(log.Matching("INFO", "paused_ms=2000")) != 1 ||
-			len(log.Matching("WARN", "paused_ms=25000")) != 1 || len(log.Matching("with its machine", "paused_ms=3600000")) != 1 {
+			len(log.Matching("WARN", "paused_ms=25000")) != 1 || len(log.Matching("its machine was suspended", "paused_ms=3600000")) != 1 {
 			t.Error(log.Text())
 		}
 	})
