@@ -79,7 +79,7 @@ refuses() {
   local before
   before=$(running_pid && service_files)
   restart_second
-  expect "check warns of it" "*warning  peer 127.0.0.2:8485/ns1: the active NameNode cannot rely on it*" inside gojn-switch check
+  expect "check warns of it" "*warning  peer 127.0.0.2:8485/ns1: the active NameNode cannot rely on the peer*" inside gojn-switch check
   expect "$1 refuses" "*127.0.0.2:8485*an active NameNode needs this node*code 1" inside sh -c "gojn-switch $1 2>&1; echo code \$?"
   expect "and has changed nothing" "$before" echo "$(running_pid && service_files)"
 }

@@ -220,7 +220,7 @@ secure() {
   expect "and says so" "*krb5.conf cannot be read*" shows StatusText
   inside cp /etc/hadoop/conf/krb5.conf /etc/krb5.conf
   expect "nor with root's keytab" "*failed*" sysd restart "$unit"
-  expect "and says whose it must be" "*jn.service.keytab*must belong to the user that the node runs as*" shows StatusText
+  expect "and says whose it must be" "*jn.service.keytab*make the JournalNode user the keytab's owner*" shows StatusText
   inside rm /etc/krb5.conf
   steps kerberos
   expect "it starts on a secure cluster" "active running" sysd_state

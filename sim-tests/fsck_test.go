@@ -471,11 +471,11 @@ var fsckPaths = []struct{ name, words string }{
 	{"segments are taken", "copy txids"},
 	{"holes are filled", "repair the corrupt regions"},
 	{"the last segment is finalized", "finalize "},
-	{"no vote, as the node has only joined", "this node does not vote, and too few nodes"},
+	{"no vote, as the node has only joined", "this node takes no part in failovers, and the remaining nodes"},
 	{"no vote, as a node is silent", "may have more edits"},
 	{"no vote, as copies contradict each other", "conflicts with the copy from"},
-	{"no vote, as committed txids are gone", "are committed, and no node has them"},
-	{"no vote, as damage may hide edits", "node's vote, but no usable copy has"},
+	{"no vote, as committed txids are gone", "are committed, but no node has them"},
+	{"no vote, as damage may hide edits", "in failovers, but the copy from"},
 	{"no vote, as a segment is missing", "while it lacks a segment"},
 }
 

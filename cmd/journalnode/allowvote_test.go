@@ -63,8 +63,8 @@ func TestAllowVote(t *testing.T) {
 		t.Fatalf("without a list of the nodes: code %d, %q", code, output)
 	}
 	code, output = runAllowVote(t, "--config", conf, "--accept-loss", "--reason=the cluster is new", "ns1")
-	if code != 0 || !strings.Contains(output, "votes from now on") || !strings.Contains(output, "the cluster is new") ||
-		!strings.Contains(output, "without other nodes: edits that were acknowledged only there are then lost") {
+	if code != 0 || !strings.Contains(output, "failovers from now on") || !strings.Contains(output, "the cluster is new") ||
+		!strings.Contains(output, "without other nodes: edits that were acknowledged only by those nodes are then lost") {
 		t.Fatalf("code %d, %q", code, output)
 	}
 	p = launch(t, nil, "--config", conf).awaitReady()

@@ -164,5 +164,5 @@ func TestCheck_PermissionsAndMounts(t *testing.T) {
 func TestCheck_Syncs(t *testing.T) {
 	cmd := newCheckCmd(nodetest.Loopback(t.TempDir()))
 	cmd.Path, cmd.Args = "/proc/self/exe", append([]string{seccompWrapperName, readUnitFilter(t, unitFile, true).compile(t, "fdatasync=EINVAL")}, cmd.Args...)
-	wantCheck(t, cmd, "failed +directory .*fdatasync.*a local file system with locks and syncs")
+	wantCheck(t, cmd, "failed +directory .*fdatasync.*a local file system that supports file locks and fsync")
 }

@@ -54,7 +54,7 @@ func TestMemoryLimit(t *testing.T) {
 		{"GOMEMLIMIT=100MiB", "-Xmx1g", 100 << 20, ""},
 		{"GOMEMLIMIT=off", "-Xmx1g", none, ""},
 		{"GOMEMLIMIT=", "-Xmx1g", 1 << 30, ""},
-		{"", "-Xmx1024", 256 << 20, "-Xmx1024 is too small for a node: the memory limit is 256 MiB"},
+		{"", "-Xmx1024", 256 << 20, "-Xmx1024 is too small for a node: the memory limit is raised to 256 MiB"},
 		{"", "-Xmx1g" + cache, 3 << 30, "too small for dfs.journalnode.edit-cache-size.bytes"},
 		{"", "-Xmx4g" + cache, 4 << 30, ""},
 		{"", "-Xmx", none, "-Xmx is ignored"},

@@ -309,7 +309,7 @@ func TestHealthCheckArguments(t *testing.T) {
 		{[]string{"--url", "http://127.0.0.1:8480/jmx"}, "must be http://host:port"},
 		{[]string{"--url", "http://127.0.0.1:8480/?x=1"}, "must be http://host:port"},
 		{[]string{"--url", "http://127.0.0.1:port/"}, "must be http://host:port"},
-		{[]string{"--print-client-config"}, "is an option of run"},
+		{[]string{"--print-client-config"}, "is an option of 'journalnode run'"},
 		{[]string{"now"}, `unknown argument "now"`},
 		{[]string{"--ulr", "http://127.0.0.1:1"}, `did you mean "--url"?`},
 		{[]string{"-D", "a.key"}, "no '='"},
@@ -338,7 +338,7 @@ func TestHTTPS_HealthCertificate(t *testing.T) {
 		want                 []string // substrings of the error, or nil if the check succeeds
 	}{
 		{"the server's own", "false", serverTrust, []string{"ssl.server.keystore.location = '" + serverStore + "'",
-			"ssl.server.truststore.location must trust it", "hadoop.ssl.require.client.cert"}},
+			"make ssl.server.truststore.location trust", "hadoop.ssl.require.client.cert"}},
 		{"a client's that is not trusted", "true", serverTrust, []string{"ssl.client.keystore.location = '" + clientStore + "'"}},
 		{"a client's", "true", clientTrust, nil},
 	} {

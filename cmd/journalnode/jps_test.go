@@ -56,5 +56,5 @@ func TestJVMAttachCausesNoThreadDump(t *testing.T) {
 func TestJpsWarnsOfUnknownUser(t *testing.T) {
 	args := append(nodetest.Defines(nodetest.Loopback(t.TempDir())), "-Dproc_journalnode", javaMainClass)
 	p := launch(t, []string{"USER=another", "PATH=" + t.TempDir()}, args...).awaitReady()
-	p.log.Await(t, p.done, 1, "level=WARN", "jps will not list this node", "finds no name")
+	p.log.Await(t, p.done, 1, "level=WARN", "jps will not list this node", "cannot find a user name")
 }

@@ -116,7 +116,7 @@ func TestRestore_BeforeDelete(t *testing.T) {
 		o.Cite("journalnode edits dump --op delete")
 		txid := o.NumberIn(o.RunScript(o.Writer, "journalnode edits dump --op delete saved"), `^(\d+)`)
 		o.RunRestore("saved", fmt.Sprint("--dry-run --to ", txid))
-		o.RequireShown(fmt.Sprintf("To undo it too, use --to %d.", txid-1))
+		o.RequireShown(fmt.Sprintf("To undo the delete too, use --to %d.", txid-1))
 
 		o.Cite("Restore to the txid before the delete")
 		o.Restore("saved", fmt.Sprint(txid-1))

@@ -90,7 +90,7 @@ func TestCheck_ComparesWithRunningJava(t *testing.T) {
 			check(t, j.Configure(hadoop.Properties{"dfs.nameservices": "ns1", "dfs.journalnode.edits.dir.ns1": stale}))
 			check(t, j.Start(ctx))
 			nodeset.WantCheck(t, ctx, j, nil,
-				"failed +java: the Java JournalNode has its edits in "+j.Edits+", and gojn would have them in "+stale)
+				"failed +java: the Java JournalNode has its edits in "+j.Edits+", but gojn would look for them in "+stale)
 		}
 
 		j.Kill()
@@ -128,11 +128,11 @@ func TestCheck_Version(t *testing.T) {
 		restartWith("cTime", "77")
 		nodeset.WantCheck(t, ctx, last, nil, "warning +version "+first.RPC+".*cTime 77 instead of", "!ok +version")
 		c.want(0, "journalnode safe-to-restart --wait --max-wait 1m") // Java accepts edits despite the different cTime.
-		c.want(0, "journalnode status", "the VERSION of "+last.RPC+" differs from .*cTime 77 instead of")
+		c.want(0, "journalnode status", "the VERSION files on "+last.RPC+" and .* differ .*cTime 77 instead of")
 
 		restartWith("namespaceID", "4711")
-		nodeset.WantCheck(t, ctx, last, nil, "failed +version "+first.RPC+".*VERSION of namespace 4711")
-		c.want(1, "journalnode status", last.RPC+": has the VERSION of namespace 4711")
+		nodeset.WantCheck(t, ctx, last, nil, "failed +version "+first.RPC+".*this node is part of namespace 4711")
+		c.want(1, "journalnode status", last.RPC+": has a VERSION file for namespace 4711")
 		_, err := nodeset.Dial(t, ctx, last).Call("newEpoch",
 			wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, nodeset.Namespace.Message()).Int(3, 9))
 		if err == nil || !strings.Contains(err.Error(), "Incompatible namespaceID") {

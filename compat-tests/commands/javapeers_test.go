@@ -123,7 +123,7 @@ func TestCommands_JavaNodes(t *testing.T) {
 		c.want(0, "journalnode fsck --repair "+last.Edits, "repaired +1-5")
 		check(t, last.Start(ctx))
 		c.want(0, "journalnode fsck")
-		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: .*"+last.RPC+": has (written nothing|no segment open)")
+		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: .*"+last.RPC+": has (written no edits|no segment open)")
 		c.want(0, "journalnode safe-to-restart "+last.RPC)
 
 		c.replaceLast()
@@ -151,7 +151,7 @@ func TestCommands_Secure(t *testing.T) {
 		c.damage(java)
 		c.want(1, "journalnode fsck"+noKeytab, java.RPC+" +damaged +1-5")
 		if site.Install.Release.Version == hadoop.Hadoop277.Version {
-			c.want(1, "journalnode join", "refused: "+java.RPC+": it lists its segments only by RPC")
+			c.want(1, "journalnode join", "refused: "+java.RPC+": cannot list the node's segments")
 			return
 		}
 		c.replaceLast()

@@ -74,7 +74,7 @@ func otherSource(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if !bytes.Equal(got, want) {
 		t.Errorf("%s has %d bytes, Java's %d, or others", name, len(got), len(want))
 	}
-	if log := ours.FullLog(); !strings.Contains(log, "trying the rest") || !strings.Contains(log, "url=\"http://"+java.HTTP) {
+	if log := ours.FullLog(); !strings.Contains(log, "trying the remaining nodes") || !strings.Contains(log, "url=\"http://"+java.HTTP) {
 		t.Errorf("the log does not say where it came from: %s", ours.Tail(10))
 	}
 }

@@ -33,7 +33,7 @@ func TestSecure_Check(t *testing.T) {
 			}
 		}
 		want("ok +kerberos: jn/jn1.* can log in", "ok +kerberos: the node's keytab decrypts a ticket", "ok +kerberos: .*HTTP/jn1", "ok +journal",
-			"ok +peer jn2.*has sent .* of txids 1-1", "ok +peer jn3.*has sent .* of txids 1-1", "ok +java: Hadoop 3.4.2 runs here",
+			"ok +peer jn2.*succeeded .* txids 1-1", "ok +peer jn3.*succeeded .* txids 1-1", "ok +java: Hadoop 3.4.2 runs here",
 			"ok +version jn2", "ok +version jn3", "ok +monitoring: no unsupported monitoring is in use")
 		p.Write(2, java)
 

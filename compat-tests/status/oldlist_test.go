@@ -24,7 +24,7 @@ func TestStatus_OldList(t *testing.T) {
 		check(t, o.Reconfigure(nodeset.SharedEditsAt(a, b, c)))
 		o.WriteAcrossRoll()
 		o.AwaitAll()
-		o.RequireOutput(1, "safe-to-restart "+a, "NameNode nn2", "only 1 of those, and needs 2")
+		o.RequireOutput(1, "safe-to-restart "+a, "NameNode nn2", "only 1 of the nodes in its list, and needs 2")
 		o.RequireOutput(0, "safe-to-restart "+c)
 		o.RequireStatusAsDocumented("old-list")
 		o.FollowAdviceKeepingWriter()

@@ -154,7 +154,7 @@ func TestTimeouts_ShortHostName(t *testing.T) {
 		}
 		servers.Delay(unresponsiveDelay)
 		p.Launch(n)
-		p.AwaitLog(n, "DNS does not answer")
+		p.AwaitLog(n, "cannot expand _HOST")
 		servers.Delay(0)
 		if !p.AwaitStartup(n) || !isAdmitted(p, n, p.NameNode) || strings.Contains(n.FullLog(), "the keytab has no key") {
 			t.Error("the node has not waited for DNS")
