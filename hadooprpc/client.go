@@ -338,10 +338,10 @@ func (c *Client) deliverResponse(frame []byte) error {
 	if h.GetStatus() != rpcpb.RpcResponseHeaderProto_SUCCESS {
 		callErr = remoteError(h)
 	} else if !known {
-		err = fmt.Errorf("%w: unknown call ID %d", errBadResponse, id)
+		err = fmt.Errorf("%w: call %d was never made", errBadResponse, id)
 	} else if call != nil {
 		if callErr = unmarshal(result, call.resp); callErr != nil {
-			callErr = fmt.Errorf("%w: cannot decode the result: %w", errBadResponse, callErr)
+			callErr = fmt.Errorf("%w: result: %w", errBadResponse, callErr)
 		}
 	}
 	if call != nil {

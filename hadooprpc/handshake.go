@@ -133,7 +133,7 @@ func (c *conn) readContext(payload []byte) *Error {
 		{"protocol", m.GetProtocol()},
 	} {
 		if len(field.name) > maxNameLen {
-			c.refuseName(field.what, field.name, fmt.Errorf("the name is %d bytes long, but the limit is %d", len(field.name), maxNameLen))
+			c.refuseName(field.what, field.name, fmt.Errorf("%d bytes long, at most %d", len(field.name), maxNameLen))
 			return nil
 		}
 	}

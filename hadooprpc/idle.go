@@ -8,7 +8,7 @@ import (
 
 var (
 	errIdle    = errors.New("closed: idle")
-	errEvicted = errors.New("closed the longest-idle connection to make room for a new client")
+	errEvicted = errors.New("closed to make room for a new connection: this one was idle the longest")
 )
 
 // scanIdle periodically closes idle connections until the server stops, like Java's Server.ConnectionManager.

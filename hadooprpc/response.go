@@ -148,7 +148,7 @@ func readResponse(r *bufio.Reader, limit int) ([]byte, error) {
 	}
 	n := int32(binary.BigEndian.Uint32(length[:]))
 	if n <= 0 {
-		return nil, fmt.Errorf("%w: invalid length %d", errBadResponse, n)
+		return nil, fmt.Errorf("%w: length %d", errBadResponse, n)
 	}
 	if limit >= 0 && int(n) > limit {
 		return nil, fmt.Errorf("%w: length %d exceeds the maximum of %d", errBadResponse, n, limit)
@@ -169,19 +169,19 @@ func readResponse(r *bufio.Reader, limit int) ([]byte, error) {
 func splitResponse(frame []byte) (h *rpcpb.RpcResponseHeaderProto, result []byte, err error) {
 	msg, rest, err := splitDelimited(frame)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: cannot decode the header: %w", errBadResponse, err)
+		return nil, nil, fmt.Errorf("%w: header: %w", errBadResponse, err)
 	}
 	h = &rpcpb.RpcResponseHeaderProto{}
 	if err := unmarshal(msg, h); err != nil {
-		return nil, nil, fmt.Errorf("%w: cannot decode the header: %w", errBadResponse, err)
+		return nil, nil, fmt.Errorf("%w: header: %w", errBadResponse, err)
 	}
 	if h.GetStatus() == rpcpb.RpcResponseHeaderProto_SUCCESS {
 		if result, rest, err = splitDelimited(rest); err != nil {
-			return nil, nil, fmt.Errorf("%w: cannot decode the result: %w", errBadResponse, err)
+			return nil, nil, fmt.Errorf("%w: result: %w", errBadResponse, err)
 		}
 	}
 	if len(rest) > 0 {
-		return nil, nil, fmt.Errorf("%w: %d unexpected bytes at the end", errBadResponse, len(rest))
+		return nil, nil, fmt.Errorf("%w: %d bytes too long", errBadResponse, len(rest))
 	}
 	return h, result, nil
 }

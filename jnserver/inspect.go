@@ -91,11 +91,11 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, now time.Time) {
 	h.Newest = in.Newest
 	if err := inspect.Denied(in.Findings); err != nil {
-		h.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct the file's owner or permissions", err)
+		h.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct its owner or mode", err)
 	}
 	elapsed := now.Sub(in.began)
 	if in.running != nil && elapsed >= in.hangTimeout(op) {
-		h.DiskError = fault.DiskFails.Errorf("the disk that holds %s hangs or is frozen: no response for %s", s.Root,
+		h.DiskError = fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not answered for %s", s.Root,
 			elapsed.Truncate(time.Second)).WithRemedy(s.Root)
 	} else if in.Disk != nil {
 		h.DiskError = fault.DiskFails.Errorf("%s cannot be written: %w. Correct its mount, owner or mode, or replace the disk",

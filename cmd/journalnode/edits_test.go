@@ -35,7 +35,7 @@ func TestEditsPathMatchesLiterally(t *testing.T) {
 		for line := range strings.Lines(string(out)) {
 			got = append(got, strings.Fields(line)[0])
 		}
-		if strings.HasPrefix(hint.String(), "note: --path "+typed+": nothing") {
+		if strings.HasPrefix(hint.String(), "note: --path "+typed+": no operation") {
 			got = append(got, "hint")
 		}
 		if err != nil || strings.Join(got, " ") != want {

@@ -195,7 +195,7 @@ func openRepairSource(t *tool, path, root string) (fsck.Source, error) {
 	// would recover nothing, and --accept-loss would then give up edits that the backup contains.
 	isRepairTarget := sameDir(node, root) || sameDir(node, filepath.Join(root, "current"))
 	if isRepairTarget && isBackup(path) {
-		t.notef("note: %s holds the journal that is being repaired and also a backup; the backup is read", path)
+		t.notef("note: %s holds the journal that is being repaired and also a backup; the repair uses the backup", path)
 	} else if !shouldReadBackup(t, path) {
 		return fsck.OpenPath(node)
 	}

@@ -338,7 +338,7 @@ func TestHTTPS_HealthCertificate(t *testing.T) {
 		want                 []string // substrings of the error, or nil if the check succeeds
 	}{
 		{"the server's own", "false", serverTrust, []string{"ssl.server.keystore.location = '" + serverStore + "'",
-			"make ssl.server.truststore.location trust", "hadoop.ssl.require.client.cert"}},
+			"ssl.server.truststore.location must trust it", "hadoop.ssl.require.client.cert"}},
 		{"a client's that is not trusted", "true", serverTrust, []string{"ssl.client.keystore.location = '" + clientStore + "'"}},
 		{"a client's", "true", clientTrust, nil},
 	} {

@@ -81,7 +81,7 @@ func TestStartFailures(t *testing.T) {
 			want: wantSubstrings("dfs.journalnode.https-address", "Does not contain a valid host:port authority: here", "set host:port")},
 		{name: "kerberos without a keytab",
 			keys: func(*testing.T) []string { return []string{"hadoop.security.authentication", "kerberos"} },
-			want: wantSubstrings("dfs.journalnode.keytab.file = ''", "to the path of this node's keytab", "dfs.journalnode.kerberos.principal = ''", "set it")},
+			want: wantSubstrings("dfs.journalnode.keytab.file = ''", "to the path of this node's keytab", "dfs.journalnode.kerberos.principal = ''", "set this key")},
 		{name: "authentication of an unknown kind",
 			keys: func(*testing.T) []string { return []string{"hadoop.security.authentication", "basic"} },
 			want: wantSubstrings("Invalid attribute value for hadoop.security.authentication of basic", "set simple")},

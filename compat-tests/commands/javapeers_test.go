@@ -123,7 +123,7 @@ func TestCommands_JavaNodes(t *testing.T) {
 		c.want(0, "journalnode fsck --repair "+last.Edits, "repaired +1-5")
 		check(t, last.Start(ctx))
 		c.want(0, "journalnode fsck")
-		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: .*"+last.RPC+": has (written no edits|no segment open)")
+		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: .*"+last.RPC+": has (written nothing|no segment open)")
 		c.want(0, "journalnode safe-to-restart "+last.RPC)
 
 		c.replaceLast()

@@ -100,7 +100,7 @@ func (f Fault) Remedy(dir string) Remedy {
 // state of the other nodes, so use it where that state is unknown, such as in an exception sent to a client.
 func (f Fault) WithRemedy(dir string) Fault {
 	switch r := f.Remedy(dir); {
-	case f.Kind == FileRejected || f.Kind == EpochAddedManually: // these exceptions keep their released instruction to stop the node
+	case f.Kind == FileRejected || f.Kind == EpochAddedManually: // these exception texts have been released and must not change
 		f.Text += "; stop the node and run " + shell.Cite(r.Command) + " " + r.Note
 	case r.Stopped:
 		f.Text += strings.TrimSuffix("; "+StopSafely+" and run "+shell.Cite(r.Command)+" "+r.Note, " ")

@@ -43,13 +43,13 @@ const (
 	StopNodeSection = "troubleshooting.md#stop-a-node"
 	// StopSafely is the instruction to stop the node once that is safe. A remedy for one journal needs it because other
 	// journals may depend on the node for their quorum.
-	StopSafely = "wait until '" + SafeToStop + "' reports that stopping is safe (" + StopNodeSection + "); then stop the node"
+	StopSafely = "wait for a yes from '" + SafeToStop + "' (" + StopNodeSection + "); stop the node"
 )
 
 // These remedies are shared by several kinds.
 var (
 	repairOffline = Remedy{Command: "journalnode fsck --repair {dir}", Stopped: true}
-	joinCluster   = Remedy{Command: "journalnode join --no-wait", Note: "only if the disk that holds {edits} is mounted"}
+	joinCluster   = Remedy{Command: "journalnode join --no-wait", Note: "if the disk of {edits} is mounted"}
 	repairOnline  = Remedy{Command: "journalnode fsck --repair"}
 	makeRoom      = Remedy{Command: "df -h {edits}; df -i {edits}",
 		Note: "free up space on the file system of {edits}, but do not delete edits"}
@@ -62,21 +62,21 @@ var kindTable = []kindInfo{
 	{NotRunning, Out, "is not running", Remedy{Command: "systemctl start " + Unit,
 		Note: "if it does not start, 'journalnode check' shows the reason"}},
 	{Silent, Out, "is not responding", Remedy{Command: "systemctl status " + Unit,
-		Note: "check that the machine is up and that its ports are reachable"}},
+		Note: "is the machine up, and can its ports be reached?"}},
 	{ListedTwice, Out, "is listed twice", Remedy{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
 		Note: "each node must be in that list once: correct the list on all machines, or the DNS records of its hosts"}},
 	{DiskFails, Out, "disk failure", Remedy{Command: "dmesg | tail",
-		Note: "unfreeze, mount or replace the disk that holds {edits}; a restart does not help"}},
+		Note: "unfreeze, mount or replace the disk of {edits}; a restart does not help"}},
 	{DiskFull, Out, "low disk space", makeRoom},
 	{HalfUndone, Unfit, "incomplete format or undo-format", Remedy{Command: "journalnode undo-format --journal {journal}", Stopped: true}},
 	{WentBack, Doubtful, "reverted to an older state", repairOffline},
 	{FileWaits, Unfit, "does not vote",
-		Remedy{Note: "restart this node if you want it to use the file, or remove the file"}},
+		Remedy{Note: "restart this node if the file is to be used, or remove the file"}},
 	{FileRejected, Unfit, "does not vote", Remedy{Command: "mv {file}.rejected {file}", Stopped: true,
-		Note: "if that segment was copied in together with the epoch files; otherwise move the segment out of the directory"}},
+		Note: "if that file came with the epochs; otherwise move it out of the directory"}},
 	{EpochAddedManually, Unfit, "does not vote",
 		Remedy{Command: "cp {dir}/current/gojn.refused {dir}/current/last-writer-epoch", Stopped: true,
-			Note: "if the files that were copied in did not replace the newest segment; otherwise remove gojn.refused"}},
+			Note: "if the copy has not replaced the newest segment; otherwise remove gojn.refused"}},
 	{Unreadable, Unfit, "cannot be read", repairOffline},
 	{OtherCluster, Unfit, "belongs to another cluster", repairOffline},
 	{NoAccess, Unfit, "cannot be read", runCheck},
@@ -99,4 +99,4 @@ var kindTable = []kindInfo{
 }
 
 // Roll is the instruction to roll the edit log, worded to complete the sentence of a remedy.
-const Roll = "roll the edits while this node is running (hdfs dfsadmin -rollEdits)"
+const Roll = "roll the edits while this node runs (hdfs dfsadmin -rollEdits)"

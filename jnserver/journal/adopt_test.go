@@ -98,8 +98,8 @@ func TestNewerWaitingFileBlocksVote(t *testing.T) {
 		n := newWatchedNode(t)
 		writeTo(t, n.mem, path, segmentFile(10, 12))
 		_, err := endOfRecovery(n.j, 2)
-		wantError(t, err, javaerr.IOException, path+" was copied in while this node was running")
-		wantError(t, n.j.VoteError(), javaerr.IOException, "restart this node if you want it to use the file")
+		wantError(t, err, javaerr.IOException, path+" was put in while this node runs")
+		wantError(t, n.j.VoteError(), javaerr.IOException, "restart this node if the file is to be used")
 		wantError(t, n.j.StartLogSegment(n.w.Info(), 10, layout), javaerr.IllegalState, "was put in")
 		if !bytes.Equal(readFrom(t, n.mem, path), segmentFile(10, 12)) {
 			t.Error("the file has changed")

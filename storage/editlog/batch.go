@@ -18,7 +18,7 @@ func CheckBatch(b []byte, first TxID, count int64) error {
 	for n := range count {
 		f, err := parseCompleteHead(b)
 		if err != nil {
-			return fmt.Errorf("operation %d of %d: %w", n+1, count, err)
+			return fmt.Errorf("frame %d of %d: %w", n+1, count, err)
 		}
 		if want := first + TxID(n); f.TxID != want {
 			return fmt.Errorf("%w: txid %d instead of %d", ErrBatch, f.TxID, want)
@@ -26,7 +26,7 @@ func CheckBatch(b []byte, first TxID, count int64) error {
 		b = b[f.Length:]
 	}
 	if len(b) > 0 {
-		return fmt.Errorf("%w: %d extra bytes after %d operations", ErrBatch, len(b), count)
+		return fmt.Errorf("%w: %d bytes after %d frames", ErrBatch, len(b), count)
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func Fit(b []byte, room int) (length int, count int64) {
 func parseCompleteHead(b []byte) (Frame, error) {
 	f, err := parseHead(b)
 	if err == nil && f.Length > len(b) {
-		err = fmt.Errorf("%w: the operation needs %d bytes, but only %d remain", ErrTooShort, f.Length, len(b))
+		err = fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, f.Length, len(b))
 	}
 	return f, err
 }

@@ -24,7 +24,7 @@ type Likeness struct {
 func (c *Copy) Compare(o *Copy, first TxID) (Likeness, error) {
 	var like Likeness
 	if c.layout != 0 && o.layout != 0 && c.layout != o.layout {
-		return like, fmt.Errorf("%w: the header has layout version %d in one copy and %d in the other", ErrDiffers, c.layout, o.layout)
+		return like, fmt.Errorf("%w: the header has layout version %d here and %d there", ErrDiffers, c.layout, o.layout)
 	}
 	here, there := &cursor{window: c.newWindow()}, &cursor{window: o.newWindow()}
 	for _, mine := range c.runs {
@@ -39,7 +39,7 @@ func (c *Copy) Compare(o *Copy, first TxID) (Likeness, error) {
 					return like, err
 				}
 				if !equal {
-					return like, fmt.Errorf("%w: txid %d at offset %d differs between the copies",
+					return like, fmt.Errorf("%w: txid %d at offset %d is another operation there",
 						ErrDiffers, id, here.offset)
 				}
 				like.Frames++
@@ -74,7 +74,7 @@ func (c *cursor) seek(r run, id TxID) error {
 			c.Frame, err = parseHead(head)
 		}
 		if err != nil {
-			return fmt.Errorf("cannot reread the operation at offset %d: %w", c.offset, err)
+			return fmt.Errorf("reading the frame at offset %d again: %w", c.offset, err)
 		}
 	}
 	return nil

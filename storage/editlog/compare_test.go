@@ -63,9 +63,9 @@ func TestCompare(t *testing.T) {
 			damaged: edited(func(b []byte) []byte { copy(b[at(6):at(8)], b[at(4):at(6)]); return b })},
 		{name: "a large frame", damaged: large("a")[:len(large("a"))-size], whole: large("a"), same: 5},
 		{name: "a large frame that ends otherwise", damaged: large("a"), whole: large("b"), want: editlog.ErrDiffers, message: "txid 7", same: 3},
-		{name: "another operation before the damage", want: editlog.ErrDiffers, message: fmt.Sprintf("txid 5 at offset %d differs", at(5)), same: 1,
+		{name: "another operation before the damage", want: editlog.ErrDiffers, message: fmt.Sprintf("txid 5 at offset %d is another", at(5)), same: 1,
 			damaged: edited(func(b []byte) []byte { copy(b[at(5):], other(5)); b[at(7)+15] ^= 1; return b })},
-		{name: "another operation after the damage", want: editlog.ErrDiffers, message: fmt.Sprintf("txid 9 at offset %d differs", at(9)), same: 4,
+		{name: "another operation after the damage", want: editlog.ErrDiffers, message: fmt.Sprintf("txid 9 at offset %d is another", at(9)), same: 4,
 			damaged: edited(func(b []byte) []byte { copy(b[at(9):], other(9)); b[at(7)+15] ^= 1; return b })},
 		{name: "one that is longer", want: editlog.ErrDiffers, message: "txid 9", same: 5,
 			damaged: append(bytes.Clone(whole[:at(9)]), frame.Encode(3, 9, []byte("mkdir 99"))...)},
@@ -73,7 +73,7 @@ func TestCompare(t *testing.T) {
 			damaged: append(bytes.Clone(whole), makeFrames(10, 10)[0]...)},
 		{name: "a transaction before the first", want: editlog.ErrDiffers, message: "txid 3", same: 5,
 			damaged: edited(func(b []byte) []byte { copy(b[at(9):], makeFrames(3, 3)[0]); return b })},
-		{name: "another layout", want: editlog.ErrDiffers, message: "layout version -66 in one copy and -67 in the other",
+		{name: "another layout", want: editlog.ErrDiffers, message: "layout version -66 here and -67 there",
 			damaged: edited(func(b []byte) []byte { b[3]++; return b })},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -68,7 +68,7 @@ func (c *Copy) findRuns() error {
 			case err != nil:
 				return err
 			case found.gaveUp:
-				return fmt.Errorf("gave up searching for valid operations after offset %d", off)
+				return fmt.Errorf("the search for good frames from offset %d on was given up", off)
 			case !found.ok:
 				return c.readEnd(w, next, off)
 			}
@@ -90,7 +90,7 @@ func (c *Copy) findRuns() error {
 // offset off.
 func (c *Copy) beginRun(w *window, next TxID, off int64, r run) error {
 	if len(c.runs) == maxRuns {
-		return fmt.Errorf("the file is damaged in more than %d places", maxRuns)
+		return fmt.Errorf("it is damaged in more than %d places", maxRuns)
 	}
 	garbled, err := c.isGarbledHole(w, next, off, r)
 	followsCorruptHeader := c.layout == 0 && len(c.runs) == 0

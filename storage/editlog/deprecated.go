@@ -23,7 +23,7 @@ func Compare(damaged io.ReaderAt, size int64, whole io.ReaderAt, wholeSize int64
 		at := cursor{window: here.newWindow()}
 		for id := r.first; err == nil && id <= r.last && id >= r.first; id++ {
 			if !there.Has(id) && at.seek(r, id) == nil {
-				err = fmt.Errorf("%w: txid %d at offset %d is missing from the other copy", ErrDiffers, id, at.offset)
+				err = fmt.Errorf("%w: txid %d at offset %d is missing there", ErrDiffers, id, at.offset)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ var fileSignatures = []struct {
 	{0, "\x04\x22\x4d\x18", "an lz4 file: unpack it with lz4 -d"},
 	{0, "PK\x03\x04", "a zip archive: unpack it with unzip"},
 	{257, "ustar", "a tar archive: unpack it with tar -x"},
-	{0, "<?xml", "XML: if it contains edits, convert it with hdfs oev -p binary"},
+	{0, "<?xml", "XML: hdfs oev -p binary makes a segment of the XML of edits"},
 }
 
 // describeFileType returns a message that names the type of a file without a valid segment header, or "" if the type is

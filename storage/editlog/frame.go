@@ -82,7 +82,7 @@ func ParseFrame(b []byte) (Frame, error) {
 		return Frame{}, err
 	}
 	if f.Length > len(b) {
-		return Frame{}, fmt.Errorf("%w: the operation needs %d bytes, but only %d remain", ErrTooShort, f.Length, len(b))
+		return Frame{}, fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, f.Length, len(b))
 	}
 	sum := f.Length - crcLen
 	if err := verifyChecksum(f, crc32.ChecksumIEEE(b[:sum]), b[sum:f.Length]); err != nil {
@@ -101,14 +101,14 @@ func parseHead(b []byte) (Frame, error) {
 		return Frame{}, ErrPadding
 	}
 	if len(b) < lengthFieldEnd {
-		return Frame{}, fmt.Errorf("%w: only %d bytes remain", ErrTooShort, len(b))
+		return Frame{}, fmt.Errorf("%w: %d bytes are there", ErrTooShort, len(b))
 	}
 	length := int64(int32(binary.BigEndian.Uint32(b[1:]))) + lengthFieldEnd
 	if length < MinFrameLen || length > maxFrameLen {
 		return Frame{}, fmt.Errorf("%w: %d is not within %d..%d", ErrLength, length, MinFrameLen, maxFrameLen)
 	}
 	if len(b) < frameHeadLen {
-		return Frame{}, fmt.Errorf("%w: the operation needs %d bytes, but only %d remain", ErrTooShort, length, len(b))
+		return Frame{}, fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, length, len(b))
 	}
 	return Frame{Op: b[0], TxID: TxID(binary.BigEndian.Uint64(b[lengthFieldEnd:])), Length: int(length)}, nil
 }

@@ -184,7 +184,7 @@ func (s *source) copyFrame(out io.Writer) error {
 			return err
 		}
 		if len(b) == 0 {
-			return fmt.Errorf("cannot reread the operation at offset %d: %w", s.nextOffset, ErrTooShort)
+			return fmt.Errorf("reading the frame at offset %d again: %w", s.nextOffset, ErrTooShort)
 		}
 		if _, err := out.Write(b); err != nil {
 			return err

@@ -105,7 +105,7 @@ func (r *Reader) readFrame() (f Frame, b []byte, bad, err error) {
 	r.largeFrameBuf = append(r.largeFrameBuf[:0], make([]byte, f.Length)...)
 	n, err := r.disk.ReadAt(r.largeFrameBuf, off)
 	if _, changed := ParseFrame(r.largeFrameBuf[:n]); changed != nil {
-		return Frame{}, nil, nil, fmt.Errorf("cannot reread the operation at offset %d: %w", off, errors.Join(changed, err))
+		return Frame{}, nil, nil, fmt.Errorf("reading the frame at offset %d again: %w", off, errors.Join(changed, err))
 	}
 	return f, r.largeFrameBuf, nil, nil
 }

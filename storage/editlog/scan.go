@@ -91,7 +91,7 @@ func (s Scan) Holds(first, last TxID) error {
 	case s.First != first || s.End != last:
 		return fmt.Errorf("it holds txids %d to %d", s.First, s.End)
 	case s.Skip != 0:
-		return fmt.Errorf("it holds %d transactions, but skips a txid at offset %d", s.Txns, s.Skip)
+		return fmt.Errorf("it holds %d transactions, and at offset %d one is left out", s.Txns, s.Skip)
 	}
 	return nil
 }
@@ -177,7 +177,7 @@ func scanHeader(w *window) (Scan, error) {
 		return Scan{}, err
 	}
 	if len(head) < HeaderLen {
-		return Scan{CorruptHeader: true, Reason: fmt.Sprintf("the file has %d bytes, but the header alone needs 8", len(head))}, nil
+		return Scan{CorruptHeader: true, Reason: fmt.Sprintf("the file has %d bytes, the header needs 8", len(head))}, nil
 	}
 	layout := int32(binary.BigEndian.Uint32(head))
 	// The header reads as zeros if the power failed after the file was extended but before its data was written.
@@ -208,7 +208,7 @@ func frameAt(w *window, off int64) (f Frame, bad, err error) {
 		return Frame{}, bad, nil
 	}
 	if int64(f.Length) > w.size-off {
-		return Frame{}, fmt.Errorf("%w: the operation needs %d bytes, but only %d remain", ErrTooShort, f.Length, w.size-off), nil
+		return Frame{}, fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, f.Length, w.size-off), nil
 	}
 	if f.Length <= len(w.buf) {
 		b, err := w.bytesAt(off, f.Length)
@@ -263,11 +263,11 @@ func searchTail(w *window, s Scan, from int64) (Scan, int64, error) {
 		return Scan{}, 0, err
 	case found.gaveUp:
 		s.Tail = TailDamaged
-		s.Reason += "; gave up searching for a valid operation after the damage"
+		s.Reason += "; the search for a good frame after it was given up"
 	case found.ok:
 		s.Tail = TailDamaged
 		s.BadOffset = min(s.BadOffset, found.offset)
-		s.Reason += fmt.Sprintf("; a valid operation with txid %d follows at offset %d", found.TxID, found.offset)
+		s.Reason += fmt.Sprintf("; a good frame with txid %d follows at offset %d", found.TxID, found.offset)
 	default:
 		next := InvalidTxID
 		if s.HasTxns() {

@@ -137,7 +137,7 @@ func TestScanOfHostileFileIsBounded(t *testing.T) {
 	hostile := segment(frame.Encode(3, 1, nil), bytes.Repeat(head, 8<<20/len(head)))
 	r := &countingReader{ReaderAt: bytes.NewReader(hostile)}
 	s, err := editlog.ScanSegment(r, int64(len(hostile)))
-	if err != nil || s.Tail != editlog.TailDamaged || s.End != 1 || !strings.Contains(s.Reason, "gave up") {
+	if err != nil || s.Tail != editlog.TailDamaged || s.End != 1 || !strings.Contains(s.Reason, "given up") {
 		t.Errorf("%+v, %v", s, err)
 	}
 	// The padding check, the first pass and the search each read the file once. The CRCs cover up to 4 times its size

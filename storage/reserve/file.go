@@ -166,7 +166,7 @@ func (r *File) remove() error {
 	_ = r.FS.SyncDir(path.Dir(r.Path))
 	r.left, r.exists = 0, false
 	r.statValid = true
-	r.err = errors.New("all reserved space has been released")
+	r.err = errors.New("all of it was given back")
 	return nil
 }
 
@@ -214,7 +214,7 @@ func (r *File) FillForPromises() error {
 	}
 	r.err = err
 	if vfs.NoSpace(err) && r.left < r.Size.Promises {
-		return fmt.Errorf("edits are refused until %d bytes can be reserved for epoch updates in %s, which has %d bytes: %w",
+		return fmt.Errorf("no edits are taken until %d bytes can be kept free for promises in %s, which has %d: %w",
 			r.Size.Promises, r.Path, r.left, err)
 	}
 	return nil

@@ -121,7 +121,7 @@ func parseLong(data []byte) (int64, error) {
 	}
 	canonical := strconv.FormatInt(value, 10) == strings.TrimPrefix(line, "+")
 	if value < 0 || !canonical {
-		return 0, fmt.Errorf("%w is not as a JournalNode writes it: the value was edited or is corrupt", numberFormatError(line))
+		return 0, fmt.Errorf("%w is not as a JournalNode writes it: it was changed", numberFormatError(line))
 	}
 	return value, nil
 }

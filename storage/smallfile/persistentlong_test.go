@@ -23,9 +23,9 @@ func TestParseLong(t *testing.T) {
 	bad := map[string]string{
 		"":                        "Cannot parse null string",
 		"\n7":                     `For input string: ""`,
-		"007":                     `For input string: "007" is not as a JournalNode writes it: the value was edited or is corrupt`,
-		"-0\n":                    `For input string: "-0" is not as a JournalNode writes it: the value was edited or is corrupt`,
-		"-7\n":                    `For input string: "-7" is not as a JournalNode writes it: the value was edited or is corrupt`,
+		"007":                     `For input string: "007" is not as a JournalNode writes it: it was changed`,
+		"-0\n":                    `For input string: "-0" is not as a JournalNode writes it: it was changed`,
+		"-7\n":                    `For input string: "-7" is not as a JournalNode writes it: it was changed`,
 		" 7":                      `For input string: " 7"`,
 		"7 \n":                    `For input string: "7 "`,
 		"0x7":                     `For input string: "0x7"`,

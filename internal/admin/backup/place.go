@@ -88,7 +88,7 @@ func checkDirName(name string) error {
 	default:
 		return nil
 	}
-	return refusef("%s %s; for a directory of that name write ./%[1]s", name, why)
+	return refusef("%s %s; if you mean a directory with that name, specify ./%[1]s", name, why)
 }
 
 func containsBackup(dir string) bool {

@@ -28,8 +28,8 @@ func Judge(runs []Run, caution string) Verdict {
 	case caution != "":
 		return Verdict{false, "unsafe", caution}
 	case longest > time.Second: // Hadoop's Journal.WARN_SYNC_MILLIS_THRESHOLD
-		return Verdict{false, "too slow", "a sync took over a second, and a NameNode aborts when its quorum takes 20 " +
-			"seconds; use a dedicated disk for the edits" + failoverTimeoutAdvice}
+		return Verdict{false, "too slow", "a sync took over a second, and a NameNode aborts if a majority of " +
+			"the JournalNodes needs 20 seconds for a write; use a dedicated disk for the edits" + failoverTimeoutAdvice}
 	case small.P50 > 20*time.Millisecond || small.P99 > 100*time.Millisecond:
 		return Verdict{false, "too slow", "small syncs take over 20 ms, or over 100 ms at the 99th percentile; " +
 			"use an SSD, or a dedicated disk" + failoverTimeoutAdvice}

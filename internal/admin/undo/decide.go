@@ -163,7 +163,7 @@ func (u *journalUndo) nextSteps() (steps []string) {
 		}
 	}
 	steps = append(steps, last...)
-	steps = append(steps, "then start a NameNode whose own directory was not formatted, and let it become active. "+
+	steps = append(steps, "then start a NameNode whose name directory is from before the format, and let it become active. "+
 		"If another NameNode was formatted or has run with the new journal, see "+string(remedy.Bootstrap))
 	restart := remedy.RestartBackup
 	return append(steps, fmt.Sprintf("last, on %s: run '%s', as %s", restart.On, restart.Command, restart.Note))

@@ -72,7 +72,7 @@ func (c *answerCache[Q, A]) get(
 	case <-late:
 		return last, nil
 	case <-ctx.Done():
-		return zero, &net.DNSError{Name: fmt.Sprint(q), Err: "timed out waiting for DNS", UnwrapErr: ctx.Err(), IsTimeout: true}
+		return zero, &net.DNSError{Name: fmt.Sprint(q), Err: "DNS has not answered yet", UnwrapErr: ctx.Err(), IsTimeout: true}
 	}
 }
 

@@ -65,7 +65,7 @@ func (c Client) LastWriterEpoch(ctx context.Context, jid string) (storage.Epoch,
 	case err != nil:
 		return 0, err
 	case bean.LastWriterEpoch == nil || *bean.LastWriterEpoch < 0:
-		return 0, fmt.Errorf("%s/jmx reports no LastWriterEpoch for journal %s", c.URL, jid)
+		return 0, fmt.Errorf("%s/jmx has no LastWriterEpoch of journal %s", c.URL, jid)
 	}
 	return *bean.LastWriterEpoch, nil
 }
@@ -141,11 +141,11 @@ func (c Client) getJSON(ctx context.Context, path string, result any, valid func
 		return 0, err
 	}
 	if resp.StatusCode == http.StatusForbidden {
-		return resp.StatusCode, fmt.Errorf("%s returned %w: this host must be in gojn.http.hosts, and the user may have to be in "+
+		return resp.StatusCode, fmt.Errorf("%s answers %w: this host must be in gojn.http.hosts, and the user may have to be in "+
 			"dfs.cluster.administrators; without Kerberos HADOOP_USER_NAME sets the user", c.URL+path, ErrForbidden)
 	}
 	if err := json.Unmarshal(body, result); err != nil || !valid() {
-		return resp.StatusCode, fmt.Errorf("%s returned %s, but does not seem to be a JournalNode: %.80q", c.URL+path, resp.Status, body)
+		return resp.StatusCode, fmt.Errorf("%s answers %s, but does not seem to be a JournalNode: %.80q", c.URL+path, resp.Status, body)
 	}
 	return resp.StatusCode, nil
 }

@@ -24,7 +24,7 @@ func (p *Peers) Holders(
 	j := p.journal(jid)
 	q, err := p.nodeListFor(j)
 	if err != nil {
-		return nil, 0, fmt.Errorf("cannot query the other JournalNodes: %w (%s)", err, keySharedEdits)
+		return nil, 0, fmt.Errorf("no other node is asked: %w (%s)", err, keySharedEdits)
 	}
 	nodes, _ := p.resolveAll(ctx, q.nodes)
 	holders := make([]quorum.Holder, len(nodes))

@@ -51,7 +51,7 @@ func (l List) HasSelf(errs []error) bool {
 var (
 	// ErrMyself means that the queried peer is this node. The peer is then omitted from [List.Peers] until its name
 	// resolves to a different address.
-	ErrMyself = errors.New("the address belongs to the local JournalNode")
+	ErrMyself = errors.New("this is the asking node itself")
 	// ErrNoStorageInfo means that the peer does not support getStorageInfo, which was added in Hadoop 3.5.0.
 	ErrNoStorageInfo = errors.New("does not support getStorageInfo, which was added in Hadoop 3.5.0")
 	// ErrClosed means that [Peers.Close] has been called.
@@ -59,10 +59,10 @@ var (
 	// ErrNotListed means that this node has not found itself among the configured nodes. If this node's cluster is a
 	// clone, the configuration may still list the original cluster's nodes, and neither their namespace nor their txids
 	// would reveal the mistake.
-	ErrNotListed = errors.New("this node has not found itself in " + keySharedEdits + ", so it does not replace local segments " +
-		"with other nodes' copies: correct the key and restart the node")
+	ErrNotListed = errors.New("this node has not found itself in " + keySharedEdits + ", so no other node's segment replaces one of " +
+		"its own: correct the key and restart the node")
 	// ErrNotConfigured means that no configuration key lists the journal's nodes.
-	ErrNotConfigured = errors.New("no JournalNodes are configured for journal")
+	ErrNotConfigured = errors.New("no key names the nodes of the journal")
 )
 
 // Peers is a client for querying the other JournalNodes. It is safe for concurrent use by multiple goroutines.

@@ -19,8 +19,8 @@ import (
 )
 
 var (
-	errUnresolved = errors.New("cannot determine the number of JournalNodes")
-	errNotAwaited = errors.New("query canceled because enough other nodes had responded")
+	errUnresolved = errors.New("it is not known how many JournalNodes there are")
+	errNotAwaited = errors.New("its answer was not needed")
 )
 
 // resolveMembers resolves all nodes of the journal, including this node. It returns an error with a remedy if the
@@ -28,16 +28,16 @@ var (
 func (p *Peers) resolveMembers(ctx context.Context, j Journal) ([]node, error) {
 	q, err := p.nodeListFor(j)
 	if err == nil && q.journalID != j.ID {
-		err = fmt.Errorf("%s lists the JournalNodes for journal %s, not for %s", q.key, q.journalID, j.ID)
+		err = fmt.Errorf("%s names the nodes of journal %s, not those of %s", q.key, q.journalID, j.ID)
 	}
 	if err != nil {
-		return nil, errorWithRemedy{err, "set " + keySharedEdits + " in this node's hdfs-site.xml to the NameNodes' value and restart " +
-			"the node, so that it can query the other nodes; or " + fault.Roll}
+		return nil, errorWithRemedy{err, "set " + keySharedEdits + " in this node's hdfs-site.xml as the NameNodes have it, and restart " +
+			"the node: then it can ask the others; or " + fault.Roll}
 	}
 	nodes, unknown := p.resolveAll(ctx, q.nodes)
 	if len(unknown) > 0 {
 		err := fmt.Errorf("%w: %s does not resolve", errUnresolved, strings.Join(unknown, ", "))
-		return nil, errorWithRemedy{err, "fix DNS resolution of the JournalNodes' host names, or " + fault.Roll}
+		return nil, errorWithRemedy{err, "make the names resolve, or " + fault.Roll}
 	}
 	p.recordPosition(j.ID, nodes)
 	return nodes, nil

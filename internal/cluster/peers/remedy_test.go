@@ -18,10 +18,10 @@ func TestRemedy(t *testing.T) {
 		others []Peer
 		want   string
 	}{
-		{"one of three was emptied", []Peer{informed, serveVote(t, pb.VoteInformed)}, "roll the edits while this node is running"},
+		{"one of three was emptied", []Peer{informed, serveVote(t, pb.VoteInformed)}, "roll the edits while this node runs"},
 		{"and another is down", []Peer{informed, gone}, "start " + gone.String()},
 		{"two are new", []Peer{informed, withheld}, "allow-vote --reason TEXT ns1'"},
-		{"all are", []Peer{serveVote(t, pb.VoteWithheld), withheld}, "bring back the original journal directories"},
+		{"all are", []Peer{serveVote(t, pb.VoteWithheld), withheld}, "bring the old directories back"},
 		{"no nodes are configured", nil, "set dfs.namenode.shared.edits.dir"},
 	} {
 		var nodes []Peer

@@ -37,7 +37,7 @@ func (p *Peers) resolve(ctx context.Context, host string) ([]netip.Addr, error) 
 		}
 	}
 	if len(addrs) == 0 {
-		return nil, fmt.Errorf("%s does not resolve to an IP address", host)
+		return nil, fmt.Errorf("%s has no address", host)
 	}
 	slices.SortStableFunc(addrs, func(a, b netip.Addr) int { return cmp.Compare(a.BitLen(), b.BitLen()) })
 	return addrs, nil

@@ -45,7 +45,7 @@ func (p *Peers) findNodeList(j Journal) (nodeList, error) {
 	case len(found) == 1, len(found) > 1 && found[0].key == keySharedEdits:
 		return found[0], nil
 	case len(found) > 1:
-		return nodeList{}, fmt.Errorf("%s and %s list different JournalNodes for journal %s, and no NameNode has sent its nameservice ID",
+		return nodeList{}, fmt.Errorf("%s and %s name different nodes of journal %s, and no NameNode has named its nameservice",
 			found[0].key, found[1].key, j.ID)
 	case s.Base != "":
 		return parseNodeList(keySharedEdits, s.Base)
@@ -122,7 +122,7 @@ func nameserviceNodeList(s hadoopconf.SharedEdits, ns string) (nodeList, error) 
 		// The NameNodes may reach the same nodes under different names. In that case, use the key that is not specific
 		// to a NameNode.
 		if !sameJournal(append(read, common)) {
-			return nodeList{}, fmt.Errorf("the NameNodes of nameservice %s are configured with different JournalNodes: %s, %s",
+			return nodeList{}, fmt.Errorf("the NameNodes of nameservice %s name different JournalNodes: %s, %s",
 				ns, chosen.key, read[i].key)
 		}
 		chosen = common

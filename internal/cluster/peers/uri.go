@@ -25,14 +25,14 @@ func parseNodeList(key, value string) (nodeList, error) {
 	}
 	rest, ok := strings.CutPrefix(value, scheme)
 	if !ok {
-		return fail(" is not a URI of the form %shost:port;.../journal", scheme)
+		return fail(" is no %shost:port;.../journal URI", scheme)
 	}
 	rest, more, _ := strings.Cut(rest, ",")
 	switch {
 	case more != "" && !strings.Contains(rest, "/"):
-		return fail(": separate the nodes with ';', not ','")
+		return fail(": write ';' between the nodes, not ','")
 	case strings.Contains(more, scheme):
-		return fail(": a NameNode accepts only one URI; put each URI in its own %s.<nameservice>", keySharedEdits)
+		return fail(": a NameNode takes one URI only; name each in %s.<nameservice>", keySharedEdits)
 	}
 	if i := strings.IndexAny(rest, "?#"); i >= 0 {
 		rest = rest[:i] // Java also ignores the query and fragment
@@ -40,7 +40,7 @@ func parseNodeList(key, value string) (nodeList, error) {
 	authority, path, _ := strings.Cut(rest, "/")
 	jid, err := url.PathUnescape(strings.TrimSpace(path))
 	if err != nil {
-		return fail(": invalid path: %w", err)
+		return fail(": the path: %w", err)
 	}
 	if jid == "" || strings.ContainsAny(jid, "/\x00") || strings.HasPrefix(jid, ".") {
 		return fail(": bad journal id: %s", jid)
@@ -61,7 +61,7 @@ func parseNodeList(key, value string) (nodeList, error) {
 }
 
 var (
-	errNodeAddress = errors.New("expected host:port, [IPv6]:port or host")
+	errNodeAddress = errors.New("is no host:port, [v6]:port or host")
 	errNodePort    = errors.New("the port is not between 1 and 65535")
 )
 

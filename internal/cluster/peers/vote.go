@@ -88,13 +88,13 @@ func (p *Peers) HighestPromise(ctx context.Context, jid string) (storage.Epoch, 
 	}
 	help, remedy := others.VoteRemedy(jid)
 	if help == quorum.StartOthers {
-		remedy += ". If those nodes are already running, make sure that this node can reach their RPC ports"
+		remedy += ". If they run, let this node reach their RPC ports"
 	}
 	if !slices.ContainsFunc(answers, stateResult.isSelf) {
-		why += "; this node has not found itself in the list of JournalNodes"
+		why += "; this node has not found itself in the list"
 	}
 	return others.Highest(), errorWithRemedy{errors.New(why),
-		fmt.Sprintf("%s. If this node's %s differs from the NameNodes' value, correct it and restart the node", remedy, keySharedEdits)}
+		fmt.Sprintf("%s. If this node's %s is not that of the NameNodes, correct it and restart the node", remedy, keySharedEdits)}
 }
 
 // errorWithRemedy pairs the reason why a node cannot vote or accept a writer with advice for the operator.

@@ -28,7 +28,7 @@ func (c Copies) MayTruncate(last storage.TxID, end int64, epoch storage.Epoch) C
 	case epoch == 0:
 		return Cut{Verdict: No, Reason: "a segment is truncated only during a NameNode's recovery"}
 	case own.End() != storage.InvalidTxID:
-		return Cut{Verdict: No, Reason: fmt.Sprintf("this node has finalized or recovered the segment up to txid %d", own.End())}
+		return Cut{Verdict: No, Reason: fmt.Sprintf("this node has it finalized or accepted up to txid %d", own.End())}
 	}
 	for i, peer := range c.All {
 		// A later writer starts the same segment again only if none of its transactions reached a majority.
@@ -65,13 +65,13 @@ func (c Copies) mayTruncateTornBatch(last storage.TxID, end int64, epoch storage
 		reason  string
 	}{
 		{func(n Copy) bool { return n.Finalized || n.MovedOn }, No, "has finalized the segment, or a later one"},
-		{func(n Copy) bool { return n.End() >= next }, No, "has accepted the missing transaction in a recovery"},
-		{func(n Copy) bool { return n.Had >= next }, No, "reports that the missing transaction was written"},
-		{func(n Copy) bool { return n.Content != nil && n.Content.Has(next) }, No, "has the missing txid, perhaps from another NameNode"},
-		{func(n Copy) bool { return n.Complete && !torn(n) }, No, "has corruption that a power failure cannot explain"},
-		{func(n Copy) bool { return n.Promised > epoch }, No, "has promised a higher epoch than the recovering NameNode's"},
-		{func(n Copy) bool { return !n.Votes }, Unknown, "was wiped, and may have stored the missing transaction"},
-		{func(n Copy) bool { return !n.Complete }, Unknown, "has not sent its copy of the segment"},
+		{func(n Copy) bool { return n.End() >= next }, No, "has accepted it in a recovery"},
+		{func(n Copy) bool { return n.Had >= next }, No, "knows that it was written"},
+		{func(n Copy) bool { return n.Content != nil && n.Content.Has(next) }, No, "has it, perhaps from another NameNode"},
+		{func(n Copy) bool { return n.Complete && !torn(n) }, No, "has damage that no power cut leaves"},
+		{func(n Copy) bool { return n.Promised > epoch }, No, "has promised a later epoch"},
+		{func(n Copy) bool { return !n.Votes }, Unknown, "was wiped, and may have had it"},
+		{func(n Copy) bool { return !n.Complete }, Unknown, "has not sent its file"},
 		// A Java JournalNode cannot tell that it was wiped.
 		{func(n Copy) bool { return n.Origin == nil && !n.Content.Has(c.First) }, Unknown, "may have been wiped"},
 	}

@@ -78,16 +78,16 @@ func ChooseVoteRemedy(others []VotingState) VoteRemedy {
 func (h VoteRemedy) remedy(jid string, silent []string) string {
 	switch h {
 	case RollEdits:
-		return fault.Roll + ", or start a NameNode if none is active: the other nodes form a majority without this node"
+		return fault.Roll + ", or start a NameNode if none is active: the other nodes are a majority without this one"
 	case StartOthers:
-		return "start " + strings.Join(silent, " and ") + ", where the journal must be formatted; then " + fault.Roll
+		return "start " + strings.Join(silent, " and ") + ", with the journal formatted; then " + fault.Roll
 	case AllowVote:
 		command := "journalnode allow-vote --reason TEXT " + shell.Quote(jid)
-		return "run " + shell.Cite(command) + ": too few nodes still have the edits to form a majority"
+		return "run " + shell.Cite(command) + ": the nodes that know the edits are no majority"
 	}
-	return "bring back the original journal directories (their disks may not be mounted): " +
-		"no NameNode has written to any node that takes part in failovers. " +
-		"If the cluster is new, or the directories are lost for good, follow the steps in 'journalnode status'"
+	return "bring the old directories back, which may be on a disk that is not mounted: " +
+		"no NameNode has written to a node that votes. " +
+		"If the cluster is new, or they are lost for good, do as 'journalnode status' says"
 }
 
 // VoteRemedy chooses the action that lets the querying node vote again, and also returns instructions for an operator.
@@ -102,7 +102,7 @@ func (o Others) VoteRemedy(jid string) (VoteRemedy, string) {
 	}
 	for len(others) < o.Nodes-1 { // a DNS name for several nodes may omit those that are down
 		others = append(others, Silent)
-		silent = append(silent, "the JournalNodes that are missing from DNS")
+		silent = append(silent, "the nodes that no name resolves to")
 	}
 	help := ChooseVoteRemedy(others)
 	return help, help.remedy(jid, silent)

@@ -111,8 +111,7 @@ func TestAllowedVoteLosesNothing(t *testing.T) {
 func TestHelp_NamesUnresponsiveNodes(t *testing.T) {
 	short := parseOthers("i")
 	short.Nodes = 3
-	for want, o := range map[string]Others{"start jn3, where": parseOthers("i-"),
-		"start the JournalNodes that are missing from DNS, where": short} {
+	for want, o := range map[string]Others{"start jn3, with": parseOthers("i-"), "start the nodes that no name resolves to, with": short} {
 		if help, remedy := o.VoteRemedy("ns1"); help != StartOthers || !strings.HasPrefix(remedy, want) {
 			t.Errorf("%v, %q; want %q", help, remedy, want)
 		}

@@ -50,9 +50,9 @@ func (n Node) String() string {
 	text := fmt.Sprintf("%s: last promised epoch %d", n.Name, n.Promised)
 	switch {
 	case n.VotingState == Abstains:
-		text += ", takes no part in failovers"
+		text += ", does not vote"
 	case n.reportsWriter():
-		text += ", has been written to by a NameNode"
+		text += ", a NameNode has written there"
 	}
 	return text
 }

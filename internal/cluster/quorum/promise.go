@@ -51,7 +51,7 @@ func PromiseRemedy(promised, writer storage.Epoch, o Others) string {
 	case !ShouldRelayPromise(writer, promised):
 		return text + ". No NameNode has chosen such a high epoch, but the next active NameNode may adopt it: see " + PromiseSection
 	case reporting > o.Nodes-Majority(o.Nodes):
-		return text + ", but a failover does: run 'journalnode status' for the steps"
+		return text + ", but a failover does: 'journalnode status' has the steps"
 	}
 	return text + ". The other nodes do not report this epoch to NameNodes (Java JournalNodes never do), " +
 		"so a failover helps only if this node is among the first to answer: see " + PromiseSection

@@ -296,7 +296,7 @@ func (s StoppedNode) checkTailComplete() error {
 	committed := max(s.Committed, Committed(s.respondingPeers()))
 	if committed > s.lastRecoverable() {
 		missing := storage.Range{First: s.lastRecoverable() + 1, Last: committed}
-		return fmt.Errorf("txids %s are committed, but no node has them", missing)
+		return fmt.Errorf("txids %s are committed, and no node has them", missing)
 	}
 	for _, c := range s.Tail.Copies {
 		if c.Damage != nil && !c.Outside {
@@ -331,7 +331,7 @@ func (s StoppedNode) CheckAllResponded() error {
 		}
 	}
 	if !s.Identified {
-		return errors.New("cannot determine which JournalNode the directory belongs to: use that node's site files")
+		return errors.New("it is not known which node the directory belongs to: use that node's site files")
 	}
 	return nil
 }

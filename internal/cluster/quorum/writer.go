@@ -94,7 +94,7 @@ func FindWriter(nodes int, first, now []Node) Writer {
 // verdict is Yes, the fault gives the reason. The state n must date from the second poll or later. An open segment is
 // not enough: once a node has missed a batch, the writer sends it no edits until the next roll.
 func (w Writer) InQuorum(n Node) (Verdict, fault.Fault) {
-	const untilRoll = "; it will receive edits after the next roll (hdfs dfsadmin -rollEdits)"
+	const untilRoll = "; it receives edits from the next roll on (hdfs dfsadmin -rollEdits)"
 	why, unfit := n.disqualifyingFault()
 	epoch := max(w.Epoch, n.Writer)
 	switch {
@@ -111,7 +111,7 @@ func (w Writer) InQuorum(n Node) (Verdict, fault.Fault) {
 			"has promised epoch %d and refuses the NameNode of epoch %d; a failover fixes that, but a roll does not",
 			n.Promised, epoch)
 	case n.Writing == Unknown:
-		return Unknown, fault.AwaitsRoll.Errorf("has written no edits since it started" + untilRoll)
+		return Unknown, fault.AwaitsRoll.Errorf("has written nothing since its start" + untilRoll)
 	case n.Writing == No:
 		return No, fault.AwaitsRoll.Errorf("has no segment open" + untilRoll)
 	case n.Writer < max(epoch, w.Promised):

@@ -155,7 +155,7 @@ func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 	c.TrustStore = f.store("client.truststore")
 	if requireClientCert.read(r) {
 		c.KeyStore = f.store("client.keystore")
-		f.checkKeyStore(c.KeyStore, "set this key to the client keystore's path, which "+requireClientCert.Name+" requires")
+		f.checkKeyStore(c.KeyStore, "set this key to the client keystore's path, because "+requireClientCert.Name+" is true")
 	}
 	c.KeyReloadInterval = reloadInterval.instantiate("client").read(&f.reader)
 	c.TrustReloadInterval = c.KeyReloadInterval

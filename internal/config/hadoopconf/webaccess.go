@@ -196,7 +196,7 @@ func (r *reader) webHandler() string {
 	case multiHandler:
 		return r.handlerOfNegotiate()
 	}
-	return r.substituteHandler(httpAuthType.Key, "this authentication type is not supported", "set simple or kerberos")
+	return r.substituteHandler(httpAuthType.Key, "this authentication type is not supported", "set this key to simple or kerberos")
 }
 
 // handlerOfNegotiate returns the handler that a multi-scheme configuration assigns to Negotiate, the only scheme that

@@ -61,7 +61,7 @@ var (
 func checkIterations(n int) error {
 	if n < 1 || n > maxIterations {
 		return unsupported.StoreAlgorithm.Errorf(
-			"the store's password is hashed %d times, but at most %d are supported: the file may be corrupt", n, maxIterations)
+			"the store's iteration count %d is outside the supported range of 1 to %d: the file may be corrupt", n, maxIterations)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func voteRemedy(vote storage.Vote, noClaim error) string {
 	var known interface{ Remedy() string }
 	switch {
 	case vote.Forgot:
-		return fault.Roll + " if a NameNode is active, and otherwise follow the steps in 'journalnode status'"
+		return fault.Roll + " if a NameNode is active, and otherwise do as 'journalnode status' says"
 	case errors.As(noClaim, &known):
 		return known.Remedy()
 	}
@@ -88,7 +88,7 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 	}
 	highest, noClaim := j.env.Peers.NothingPromised(ctx, j.jid)
 	if highest > storage.MaxLearned {
-		noClaim = fmt.Errorf("another JournalNode reports an implausibly high promised epoch, %d", highest)
+		noClaim = fmt.Errorf("a node says that it has promised epoch %d, which no NameNode gets to", highest)
 		highest = 0
 	}
 	j.noClaim.Store(&noClaim)
@@ -143,7 +143,7 @@ type promises struct {
 	err     error // set if too few nodes have answered
 }
 
-var errNotAsked = errors.New("the other nodes have not been queried yet")
+var errNotAsked = errors.New("the other nodes were not asked yet")
 
 // askPromises asks the other nodes what they have promised, if this journal has forgotten its own promises. mu is not held.
 func (j *Journal) askPromises(ctx context.Context) promises {
@@ -188,7 +188,7 @@ func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
 }
 
 // errMidUpgrade refuses a change between doPreUpgrade and doUpgrade. It would abandon the upgrade, or go into a current/ that is not valid yet.
-var errMidUpgrade = errors.New("a NameNode is upgrading the journal: retry after the upgrade, or restart this node if the upgrade failed")
+var errMidUpgrade = errors.New("a NameNode is upgrading the journal: try again when it has finished, or restart this node if it has failed")
 
 // LearnPromise raises the promised epoch to e, which another node has promised. It does nothing if this journal votes.
 func (j *Journal) LearnPromise(e storage.Epoch) error {

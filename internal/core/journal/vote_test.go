@@ -467,7 +467,7 @@ func TestFailedClaimVoteReportsReason(t *testing.T) {
 		env.FS = vfs.Inject(diskAfterKill(mem), f.Hook)
 		j := openJournal(t, env)
 		journal.AccessOf(j).Hold(func() { j.ClaimVote(t.Context()) })
-		wantError(t, j.VoteError(), javaerr.IOException, "implausibly high promised epoch")
+		wantError(t, j.VoteError(), javaerr.IOException, "which no NameNode gets to")
 		peers.Highest, f.Armed = 0, true
 		j.ClaimVote(t.Context())
 		wantCause(t, j.NoClaim(), syscall.EIO)

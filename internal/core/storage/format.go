@@ -42,7 +42,7 @@ func (d *Dir) FormatLikePeer(info StorageInfo) error {
 		if there, err := Exists(d.fs, d.Path(name)); err != nil {
 			return err
 		} else if there {
-			return inconsistent(d.root, "%s exists, so the journal is not new and is not formatted automatically.", name)
+			return inconsistent(d.root, "%s exists: this node is not new.", name)
 		}
 	}
 	return d.formatAs(formatting{info: info})

@@ -333,7 +333,7 @@ func (d *Dir) NoticeEmptied() bool {
 			return false
 		}
 	}
-	d.emptied = fault.Emptied.Errorf("%s is gone: the directory was emptied while the node was running", d.SegmentPath(VersionName))
+	d.emptied = fault.Emptied.Errorf("%s is gone: the directory was emptied while the node runs", d.SegmentPath(VersionName))
 	if d.keepLock() == nil || d.state == Normal { // otherwise keepLock has already unloaded the Dir
 		d.unload(d.emptied)
 	}

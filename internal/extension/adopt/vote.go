@@ -59,7 +59,7 @@ func (g *Guard) Objection() error {
 		newest := waiting[len(waiting)-1]
 		segs := d.Segments()
 		if len(segs) == 0 || newest.First > segs[len(segs)-1].First {
-			return fault.FileWaits.Errorf("%s was copied in while this node was running, and is newer than the node's own segments",
+			return fault.FileWaits.Errorf("%s was put in while this node runs, and is newer than its segments",
 				d.SegmentPath(newest.Name)).WithRemedy(d.Root())
 		}
 	}
@@ -69,7 +69,7 @@ func (g *Guard) Objection() error {
 	}
 	if g.writerEpochOverwritten() {
 		if g.refused.name == storage.WriterName {
-			return fault.EpochAddedManually.Errorf("%s was overwritten by hand, replacing the node's own epoch %d",
+			return fault.EpochAddedManually.Errorf("%s was put in over the node's own epoch %d",
 				d.SegmentPath(storage.WriterName), g.refused.writer).WithRemedy(d.Root())
 		}
 		f := fault.FileRejected.Errorf("the epoch files were copied in by hand together with %s, which the node has rejected",

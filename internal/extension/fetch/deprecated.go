@@ -79,7 +79,7 @@ func (g *Gaps) ReplaceDamaged(w *Download, peersCommitted storage.TxID) error {
 			return err
 		}
 		if err := ReplaceDamaged(w); err != nil {
-			return javaerr.New(javaerr.ClassOf(err), "cannot replace the damaged segment %s: %w", g.downloads.dir.SegmentPath(w.Name), err)
+			return javaerr.New(javaerr.ClassOf(err), "replacing the damaged segment %s: %w", g.downloads.dir.SegmentPath(w.Name), err)
 		}
 		g.journal.Arrived(w.First, w.Last)
 		g.journal.Emit(journal.SegmentSynced{First: w.First, Last: w.Last, Bytes: w.Size()})

@@ -80,7 +80,7 @@ func (m *Downloads) newDownload(s storage.Segment, path string, urgent bool) *Do
 func (m *Downloads) BeginSync(first, last storage.TxID) (*Download, error) {
 	name := storage.FinalizedName(first, last)
 	if last < first || first < 0 {
-		return nil, javaerr.New(javaerr.IllegalState, "Cannot download %s: invalid txid range", name)
+		return nil, javaerr.New(javaerr.IllegalState, "There is no segment %s", name)
 	}
 	return m.beginDownload(storage.Segment{First: first, Last: last, Name: name}, name, false)
 }
@@ -136,7 +136,7 @@ func (w *Download) checkFreeSpace() error {
 	}
 	if least := storage.LeftToWriters(info); info.FreeBytes < least {
 		return javaerr.New(javaerr.IOException,
-			"%w: %d bytes are free on the file system of %s, and %d must stay free for new edits",
+			"%w: %d bytes are free on the file system of %s, and %d are left to the active NameNode",
 			ErrNoRoomToSync, info.FreeBytes, d.Root(), least)
 	}
 	return nil
@@ -237,7 +237,7 @@ func (w *Download) verifyAndSync() error {
 // checkVerified returns an error unless the download has been verified and synced.
 func (w *Download) checkVerified() error {
 	if w.err == nil && !w.draft.Finished() {
-		return javaerr.New(javaerr.IllegalState, "The download of %s is incomplete or has not been verified", w.Name)
+		return javaerr.New(javaerr.IllegalState, "The download of %s is not whole and checked", w.Name)
 	}
 	return w.err
 }

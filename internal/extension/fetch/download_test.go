@@ -154,7 +154,7 @@ func TestSync_InvalidRange(t *testing.T) {
 	d := dirtest.MustOpen(t, st.Formatted(t).Mem)
 	for _, first := range []storage.TxID{-1, 13} {
 		_, err := d.Downloads.BeginSync(first, 12)
-		st.WantError(t, err, javaerr.IllegalState, "Cannot download")
+		st.WantError(t, err, javaerr.IllegalState, "There is no segment")
 	}
 }
 

@@ -185,7 +185,7 @@ func (g *Gaps) recordPromoted(downloads []*Download, refused []error, err error)
 		}
 	}
 	if err != nil {
-		err = javaerr.New(javaerr.ClassOf(err), "cannot move downloaded segments into %s: %w", g.downloads.dir.CurrentDir(), err)
+		err = javaerr.New(javaerr.ClassOf(err), "moving downloaded segments into %s: %w", g.downloads.dir.CurrentDir(), err)
 	}
 	return err
 }

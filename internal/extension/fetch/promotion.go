@@ -143,7 +143,7 @@ func (w *Download) checkGeneration() error {
 	if w.generation == w.manager.dir.Generation() {
 		return nil
 	}
-	return fmt.Errorf("%w: the journal was reloaded or rolled back while %s was being downloaded", ErrSyncSkipped, w.Name)
+	return fmt.Errorf("%w: %s was fetched for what was here before", ErrSyncSkipped, w.Name)
 }
 
 // checkFits returns an error if the download is unverified, is outdated, or conflicts with one of segs.
@@ -158,9 +158,9 @@ func (w *Download) checkFits(segs []storage.Segment) error {
 	s, overlaps := storage.Overlapping(segs, w.Segment)
 	switch {
 	case overlaps && s.InProgress:
-		return fmt.Errorf("%w: %s overlaps the start of the local segment %s", ErrSyncSkipped, w.Name, s.Name)
+		return fmt.Errorf("%w: %s has the beginning of %s in it", ErrSyncSkipped, w.Name, s.Name)
 	case overlaps:
-		return fmt.Errorf("%w: the local segment %s overlaps %s", ErrSyncSkipped, s.Name, w.Name)
+		return fmt.Errorf("%w: %s is here, and %s overlaps it", ErrSyncSkipped, s.Name, w.Name)
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ const (
 )
 
 // errNotPromised means that a segment cannot be truncated until all nodes have promised the recovery's epoch.
-var errNotPromised = errors.New("not all JournalNodes have promised the recovering NameNode's epoch yet")
+var errNotPromised = errors.New("the recovery has not reached all nodes")
 
 // A Repairer repairs the segments of one journal. It implements journal.Repairs and is safe for concurrent use.
 type Repairer struct {
@@ -140,8 +140,7 @@ func (p *Repairer) repair(ctx context.Context, first storage.TxID, epoch storage
 		return err
 	}
 	if epoch == 0 && p.copies.NamespaceAmbiguous(p.journal.Published().Writer) {
-		return errors.New("a format was undone on this node, but other nodes may still have the reformatted journal: " +
-			"start a NameNode so that the repair can proceed")
+		return errors.New("a format was undone here, and other nodes may still have the journal that it made: start a NameNode")
 	}
 	r.collector, err = p.newCollector(files, first, own, fetcher)
 	if err != nil {
@@ -193,7 +192,7 @@ func (p *Repairer) localCopy(r *attempt) quorum.Holder {
 // the local file if that is provably safe.
 func (r *attempt) findReplacement(ctx context.Context, info storage.StorageInfo) (repl replacement, err error) {
 	if r.All[0].End() != storage.InvalidTxID && r.Contents[0].GoesOnAfter(r.segment.End) {
-		return repl, fmt.Errorf("%w: %s contains txid %d, but should end at txid %d",
+		return repl, fmt.Errorf("%w: %s has txid %d, although it ends at %d",
 			storage.ErrDisputed, r.segment.Name, r.segment.End+1, r.segment.End)
 	}
 	limit := backgroundRepairTimeout
@@ -222,7 +221,7 @@ func (r *attempt) findReplacement(ctx context.Context, info storage.StorageInfo)
 		r.problems = append(r.problems, errNotPromised)
 	}
 	if r.epoch != 0 && r.segment.InProgress {
-		r.problems = append(r.problems, errors.New("the segment cannot be truncated: "+repl.cut.Reason))
+		r.problems = append(r.problems, errors.New("it is not cut off: "+repl.cut.Reason))
 	}
 	return repl, missingTxError(repl.Last + 1)
 }
@@ -239,7 +238,7 @@ func (p *Repairer) install(r *attempt, repl replacement) error {
 	now := p.localCopy(r)
 	truncationOutdated := truncates && (now.Promised != was.Promised || now.Had != was.Had)
 	if !p.journal.IsUntrusted(first) || now.End() != was.End() || truncationOutdated {
-		return fmt.Errorf("%w: a NameNode changed the journal's state during the repair", fetch.ErrSyncSkipped)
+		return fmt.Errorf("%w: a NameNode has come meanwhile", fetch.ErrSyncSkipped)
 	}
 	name := r.segment.Name
 	backupSuffix := storage.SuffixStale

@@ -96,7 +96,7 @@ func TestRepairInRecovery(t *testing.T) {
 			abstains, "has txid 15", ""},
 		{"a wrong bit in the last frame", []disk{{file: wrongBit(one(20), 20)}, {file: one(20)}, off}, 20, "", ""},
 		{"the same, and no other node has it", []disk{{file: wrongBit(one(20), 20)}, {file: one(19)}, {file: one(19)}},
-			abstains, "this node has corruption that a power failure cannot explain", ""},
+			abstains, "this node has damage that no power cut leaves", ""},
 		{"a longer copy is not taken over", []disk{{file: wrongBit(one(10), 5)}, {file: one(20)}, off}, 10, "", ""},
 		{"pieces of two copies", []disk{{file: overwritten(one(20), 5, 6)}, {file: overwritten(one(20), 5)}, {file: overwritten(one(9), 6)}},
 			20, "", ""},
@@ -113,7 +113,7 @@ func TestRepairInRecovery(t *testing.T) {
 		{"equal ends of the segment", []disk{{file: overwritten(ended("two"), 2), writer: 2}, off, {file: ended("one"), java: true}},
 			abstains, "has txid 2", ""},
 		{"a copy that contradicts", []disk{{file: overwritten(two(3), 2), writer: 2}, off, {file: one(3), java: true}},
-			abstains, "txid 3 at offset 54 differs between the copies", ""},
+			abstains, "txid 3 at offset 54 is another operation there", ""},
 		{"an older file on a node of the same writer", []disk{{file: overwritten(two(3), 2, 3), writer: 2}, off, {file: one(3), writer: 2, later: true}},
 			abstains, "has txid 2", ""},
 		{"the same writer, and too few nodes to know that it has not moved on",
@@ -132,10 +132,10 @@ func TestRepairInRecovery(t *testing.T) {
 		{"an earlier recovery has chosen less", []disk{{file: overwritten(one(9), 8), writer: 6}, {file: one(6), accepted: accepted(6, 5)}, off},
 			abstains, "has txid 8", ""},
 		{"a later recovery has chosen another history", []disk{{file: overwritten(one(4), 3)}, {file: two(6), accepted: accepted(6, 5)}, off},
-			abstains, "differs between the copies", ""},
+			abstains, "is another operation there", ""},
 		{"a later writer has started the segment again", []disk{{file: overwritten(one(4), 3)}, {file: one(1), writer: 2}, off}, 2, "", ".stale"},
 		{"a later writer has other edits in it", []disk{{file: overwritten(one(4), 3)}, {file: two(2), writer: 2}, off},
-			abstains, "differs between the copies", ""},
+			abstains, "is another operation there", ""},
 		{"a later writer, on a node that lacks the segment", []disk{{file: overwritten(one(4), 3)}, {writer: 2}, off}, abstains, "has txid 3", ""},
 
 		{"torn, whole, off", []disk{{file: torn(0xFF), committed: 10}, {file: one(40)}, off}, 40, "", ""},
@@ -148,15 +148,14 @@ func TestRepairInRecovery(t *testing.T) {
 		{"torn, without the batch, off", []disk{{file: torn(0xFF)}, {file: one(10)}, off}, abstains, "not all nodes have answered", ""},
 		{"torn, torn, wiped", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {wiped: true}}, abstains, "C was wiped", ""},
 		{"torn, torn, an empty Java node", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {java: true}}, abstains, "C may have been wiped", ""},
-		{"torn, but committed", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {file: one(10), committed: 11}},
-			abstains, "C reports that the missing transaction was written", ""},
+		{"torn, but committed", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {file: one(10), committed: 11}}, abstains, "C knows that it was written", ""},
 		{"torn, but accepted", []disk{{file: torn(0xFF), writer: 6}, {file: torn(0xFF), accepted: accepted(40, 5)}, {file: one(10)}},
-			abstains, "B has accepted the missing transaction", ""},
+			abstains, "B has accepted it", ""},
 		{"torn, but finalized", []disk{{file: torn(0xFF)}, {file: torn(0xFF), finalized: 40}, {file: one(10)}}, abstains, "B has finalized", ""},
 		{"torn, and damaged there on another node", []disk{{file: torn(0xFF)}, {file: wrongBit(one(40), 11)}, {file: one(10)}},
-			abstains, "B has corruption that a power failure cannot explain", ""},
+			abstains, "B has damage that no power cut leaves", ""},
 		{"torn, and damaged further on", []disk{{file: wrongBit(torn(0xFF), 30)}, {file: one(10)}, {file: one(10)}},
-			abstains, "this node has corruption that a power failure cannot explain", ""},
+			abstains, "this node has damage that no power cut leaves", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			all := newCluster(t, c.disks...)
@@ -228,7 +227,7 @@ func TestRepairWithoutWriter(t *testing.T) {
 		{"finalized, from an older copy in progress", []disk{finalized(overwritten(whole, 2)), {file: one(3), later: true}, off}, whole, ""},
 		{"finalized, and nothing to compare", []disk{finalized(overwritten(whole, 2, 3)), {file: two(3)}, off}, nil, "has txid 2; C is down"},
 		{"finalized with another end", []disk{finalized(overwritten(whole, 2)), {file: history(7, "one"), finalized: 7}, off}, nil, "has txid 2"},
-		{"finalized, with more than its name says", []disk{finalized(history(7, "one")), finalized(whole), off}, nil, "contains txid 7"},
+		{"finalized, with more than its name says", []disk{finalized(history(7, "one")), finalized(whole), off}, nil, "has txid 7"},
 		{"torn on all", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {file: torn(0xFF)}}, nil, "has txid 11"},
 		{"the others have finalized less", []disk{{file: overwritten(one(9), 8), committed: 5}, finalized(whole), off}, nil, "has txid 8"},
 		{"and a writer says so", []disk{{file: overwritten(one(9), 8), committed: 6}, finalized(whole), off}, whole, ""},
@@ -318,7 +317,7 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 				javaerr.IOException, "rename")
 			a.hook = nil
 		}
-		wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a NameNode changed the journal's state during the repair")
+		wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a NameNode has come meanwhile")
 	})
 	t.Run("it is trusted again", func(t *testing.T) {
 		c := newCluster(t, disk{}, off, off)
@@ -690,7 +689,7 @@ func TestRepair_AfterUndo(t *testing.T) {
 	must(t, errors.Join(d.Copies.UndoFormat(formatcopy.Undo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
 	writeTo(t, a.mem, openFile, wrongBit(one(6), 2))
 	a.start()
-	wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a format was undone on this node")
+	wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a format was undone here")
 	if end := c.recover(); end != 6 {
 		t.Errorf("the recovery ends at txid %d%s", end, c.problems())
 	}

@@ -88,12 +88,12 @@ func (c *Context) Wrap(message []byte, seal bool) []byte {
 }
 
 var (
-	errNotWrapToken = errors.New("the message is not a Kerberos 5 wrap token")
-	errChecksum     = errors.New("wrong Kerberos checksum: the message was modified in transit")
+	errNotWrapToken = errors.New("the message is not a wrap token of Kerberos 5")
+	errChecksum     = errors.New("the checksum of the message is wrong: it was changed on its way")
 )
 
 func outOfOrder(got, want uint64) error {
-	return fmt.Errorf("received Kerberos message %d but expected %d: a message was replayed, lost or reordered", got, want)
+	return fmt.Errorf("message %d came where %d was due: one was repeated, left out or moved", got, want)
 }
 
 // Unwrap verifies token, returns the message in it, and reports whether the message was encrypted. It may overwrite
@@ -110,7 +110,7 @@ func (c *Context) Unwrap(token []byte) (message []byte, encrypted bool, err erro
 	sentByAcceptor := flags&flagSentByAcceptor != 0
 	usesSubkey := flags&flagAcceptorSubkey != 0
 	if sentByAcceptor == c.isAcceptor || usesSubkey != c.usesAcceptorSubkey {
-		return nil, false, fmt.Errorf("%w from the peer", errNotWrapToken)
+		return nil, false, fmt.Errorf("%w from the other side", errNotWrapToken)
 	}
 	extra := int(binary.BigEndian.Uint16(header[4:]))
 	rotated := int(binary.BigEndian.Uint16(header[6:]))
@@ -152,7 +152,7 @@ func (c *Context) decrypt(header, body []byte, extra int) ([]byte, error) {
 	inner := [wrapHeaderLen]byte(plain[end:])
 	copy(inner[6:8], header[6:8]) // ignore the rotation count, which the sender sets after encrypting
 	if subtle.ConstantTimeCompare(inner[:], header) != 1 {
-		return nil, errors.New("the Kerberos message header was modified in transit")
+		return nil, errors.New("the header of the message was changed on its way")
 	}
 	return plain[:end-extra], nil
 }

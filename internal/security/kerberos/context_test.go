@@ -42,12 +42,12 @@ func unwrapRefuses(t *testing.T, cipher string) {
 				t.Errorf("sealed %t: cut at %d", seal, i)
 			}
 		}
-		wantError(t, "the second first", unwrap(server, second), "but expected")
+		wantError(t, "the second first", unwrap(server, second), "came where")
 		if unwrap(client, first) == nil {
 			t.Error("sent back to its sender")
 		}
 		must(t, unwrap(server, first))
-		wantError(t, "repeated", unwrap(server, first), "but expected")
+		wantError(t, "repeated", unwrap(server, first), "came where")
 	}
 }
 

@@ -78,14 +78,14 @@ func (i *Initiation) Finish(reply []byte) (c *Context, err error) {
 	}
 	plain, err := crypto.DecryptEncPart(rep.EncPart, i.sessionKey, keyusage.AP_REP_ENCPART)
 	if err != nil {
-		return nil, fmt.Errorf("mutual authentication failed: cannot decrypt the server's reply: %w", err)
+		return nil, fmt.Errorf("the other side cannot read the ticket: %w", err)
 	}
 	var part messages.EncAPRepPart
 	if err := part.Unmarshal(plain); err != nil {
 		return nil, err
 	}
 	if !part.CTime.Equal(i.auth.CTime.Truncate(time.Second)) || part.Cusec != i.auth.Cusec {
-		return nil, errors.New("mutual authentication failed: the server's reply does not match the request")
+		return nil, errors.New("the service's reply does not match the request")
 	}
 	if len(part.Subkey.KeyValue) > 0 {
 		sub, err := newContext(i.context.peer, part.Subkey, false)

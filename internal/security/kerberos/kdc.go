@@ -45,12 +45,12 @@ type route struct{ network, address string }
 type kdcError struct{ messages.KRBError }
 
 func (r kdcError) Error() string {
-	text := "the KDC refused the request: " + errorcode.Lookup(r.ErrorCode)
+	text := "the KDC refuses: " + errorcode.Lookup(r.ErrorCode)
 	switch r.ErrorCode {
 	case errorcode.KDC_ERR_PREAUTH_FAILED, errorcode.KRB_AP_ERR_BAD_INTEGRITY:
-		text += " (the KDC has a different key for the principal)"
+		text += " (it has another key)"
 	case errorcode.KRB_AP_ERR_SKEW:
-		text += " (the KDC's clock says " + formatTime(r.STime) + ")"
+		text += " (its clock says " + formatTime(r.STime) + ")"
 	}
 	return text
 }
@@ -121,7 +121,7 @@ func (k *kdcClient) send(ctx context.Context, realm string, request []byte) ([]b
 		case r := <-results:
 			if r.err != nil && (!refusedWith(r.err) || refusedWith(r.err, errorcode.KDC_ERR_SVC_UNAVAILABLE)) {
 				failed := routes[r.index]
-				failures = append(failures, fmt.Sprintf("%s over %s: %v", failed.address, failed.network, simplifyNetError(r.err)))
+				failures = append(failures, fmt.Sprintf("%s by %s: %v", failed.address, failed.network, simplifyNetError(r.err)))
 				continue
 			}
 			for _, overtaken := range routes[:r.index] {
@@ -141,7 +141,7 @@ func simplifyNetError(err error) error {
 	var op *net.OpError
 	switch {
 	case dns.Failed(err):
-		return errors.New("the DNS lookup of the KDC's host name failed")
+		return errors.New("DNS does not answer for its name")
 	case errors.Is(err, net.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return errors.New("no response")
 	case errors.As(err, &op):

@@ -149,7 +149,7 @@ func TestLogin_Refused(t *testing.T) {
 	for want := 1; want <= 2; want++ {
 		for range 3 {
 			_, err := l.Initiate(t.Context(), "HTTP/h2")
-			wantError(t, "Initiate", err, "the KDC has a different key")
+			wantError(t, "Initiate", err, "it has another key")
 		}
 		if wantError(t, "Problem", l.Problem(), "cannot log in"); failures != want || int(m.udp.Load()) != 2*want {
 			t.Errorf("%d logins with %d requests, want %d", failures, m.udp.Load(), want)

@@ -124,7 +124,7 @@ func loadKeytab(path string) (keys keyring, err error) {
 		}
 	}
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("the keytab %s contains no keys", path)
+		return nil, fmt.Errorf("the keytab %s has no key", path)
 	}
 	slices.Reverse(keys)
 	slices.SortStableFunc(keys, func(a, b keytabEntry) int { return cmp.Compare(b.version, a.version) })
@@ -175,7 +175,7 @@ func (r *keyring) String() string {
 	for _, k := range *r {
 		found = append(found, fmt.Sprintf("%d (%s)", k.version, k.encType()))
 	}
-	return cmp.Or(strings.Join(found, ", "), "no key for that principal")
+	return cmp.Or(strings.Join(found, ", "), "no key of that principal")
 }
 
 // ErrKeyMismatch is wrapped by errors that mean that the keytab has no permitted key for a ticket or a KDC response.

@@ -137,7 +137,7 @@ func (l *Login) getTGT(ctx context.Context, rejected *ticket) (*ticket, error) {
 	case l.loginSem <- struct{}{}:
 		defer func() { <-l.loginSem }()
 	case <-ctx.Done():
-		return nil, fmt.Errorf("the login of %s is still waiting for the KDC: %w", l.principal, context.Cause(ctx))
+		return nil, fmt.Errorf("%s is still waiting for the KDC: %w", l.principal, context.Cause(ctx))
 	}
 	last := l.lastAttempt()
 	keys := l.keytab.read()
@@ -240,7 +240,7 @@ func (l *Login) newTicket(ctx context.Context, service principalName) (*ticket, 
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot get a Kerberos ticket for %s: %w", l.principal, service, err)
+		return nil, fmt.Errorf("%s gets no ticket for %s: %w", l.principal, service, err)
 	}
 	return t, nil
 }

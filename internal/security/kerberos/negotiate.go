@@ -40,7 +40,7 @@ func (a *Acceptor) AcceptNegotiate(token []byte) (c *Context, reply []byte, err 
 func unwrapSPNEGO(token []byte) (inner []byte, wrapped bool, err error) {
 	var outer asn1.RawValue
 	if _, err := asn1.Unmarshal(token, &outer); err != nil || outer.Class != asn1.ClassApplication || outer.Tag != 0 {
-		return nil, false, errors.New("the authentication token is not a GSS-API token")
+		return nil, false, errors.New("the token is not one of GSS-API")
 	}
 	body, ok := bytes.CutPrefix(outer.Bytes, spnegoOID)
 	if !ok {
@@ -53,7 +53,7 @@ func unwrapSPNEGO(token []byte) (inner []byte, wrapped bool, err error) {
 	prefersKerberos := len(init.MechTypes) > 0 &&
 		(init.MechTypes[0].Equal(gssapi.OIDKRB5.OID()) || init.MechTypes[0].Equal(gssapi.OIDMSLegacyKRB5.OID()))
 	if !prefersKerberos {
-		return nil, true, errors.New("the client prefers an authentication mechanism other than Kerberos, or has no ticket")
+		return nil, true, errors.New("the client prefers another mechanism to Kerberos, or has no ticket")
 	}
 	return init.MechTokenBytes, true, nil
 }

@@ -75,7 +75,7 @@ func ticketFromResponse(response messages.KDCRepFields, plain []byte, request me
 		expires:  part.EndTime,
 	}
 	if !t.validFor(0) {
-		return nil, fmt.Errorf("the newly issued ticket expired at %s: this host's or the KDC's clock is wrong", formatTime(t.expires))
+		return nil, fmt.Errorf("the KDC's ticket expired at %s: one of the clocks is wrong", formatTime(t.expires))
 	}
 	return t, nil
 }
@@ -99,7 +99,7 @@ func (k *kdcClient) requestTGT(ctx context.Context, client principalName, keytab
 		return !slices.ContainsFunc(keys, func(k keytabEntry) bool { return k.encType() == t })
 	})
 	if len(usable) == 0 {
-		return nil, keyMismatchError{fmt.Errorf("krb5.conf allows only the encryption types %v, but the keytab has %s", allowed, &keys)}
+		return nil, keyMismatchError{fmt.Errorf("krb5.conf allows the types %v, and the keytab has %s", allowed, &keys)}
 	}
 	request := messages.ASReq{KDCReqFields: newRequest(msgtype.KRB_AS_REQ, tgsName(client.realm, client.realm), usable, canonical)}
 	request.ReqBody.CName = client.toWire()
@@ -151,7 +151,7 @@ func encryptedTimestamp(k keytabEntry) (types.PADataSequence, error) {
 	}
 	sealed, err := crypto.GetEncryptedData(now, k.EncryptionKey, keyusage.AS_REQ_PA_ENC_TIMESTAMP, 0)
 	if err != nil {
-		return nil, keyMismatchError{fmt.Errorf("the keytab's %s key is corrupt", k.encType())}
+		return nil, keyMismatchError{fmt.Errorf("the key of type %s is corrupt", k.encType())}
 	}
 	b, err := asn1.Marshal(sealed)
 	return types.PADataSequence{{PADataType: patype.PA_ENC_TIMESTAMP, PADataValue: b}}, err
@@ -169,7 +169,7 @@ func (k *kdcClient) exchange(
 		return err
 	}
 	if response.Unmarshal(b) != nil {
-		return errors.New("the KDC's response is malformed")
+		return errors.New("the KDC's answer is malformed")
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func (k *kdcClient) crossRealmTGT(ctx context.Context, realm string, tgt *ticket
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the realm %s has no cross-realm trust with %s: %w", current, realm, err)
+		return nil, fmt.Errorf("the realm %s has no trust with %s: %w", current, realm, err)
 	}
 	return t, nil
 }
@@ -232,7 +232,7 @@ func (k *kdcClient) requestTicket(ctx context.Context, service principalName, tg
 	}
 	plain, err := unseal(response.EncPart, tgt.key, keyusage.TGS_REP_ENCPART_SESSION_KEY)
 	if err != nil {
-		return nil, errors.New("the KDC's response cannot be decrypted")
+		return nil, errors.New("the KDC's answer cannot be decrypted")
 	}
 	return ticketFromResponse(response.KDCRepFields, plain, request.KDCReqFields)
 }

@@ -182,7 +182,7 @@ func (s *clientSession) Step(challenge []byte) ([]byte, error) {
 		return nil, err
 	}
 	if len(offer) != 4 || s.chosen != 0 {
-		return nil, errors.New("the server sent an invalid SASL offer of protection levels")
+		return nil, errors.New("the server does not offer security layers as GSSAPI does")
 	}
 	for _, p := range s.wanted {
 		if Protection(offer[0])&p == 0 {
@@ -203,7 +203,7 @@ func (s *clientSession) Step(challenge []byte) ([]byte, error) {
 func (s *clientSession) Layer() (hadooprpc.Layer, error) {
 	switch s.chosen {
 	case 0:
-		return nil, errors.New("the server ended the SASL negotiation without authenticating itself")
+		return nil, errors.New("the server ended the negotiation before it proved who it is")
 	case Authentication:
 		return nil, nil
 	}

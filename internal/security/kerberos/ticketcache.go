@@ -101,7 +101,7 @@ func cacheFile(name string) (path string, ok bool) {
 
 // readCache returns the ticket-granting ticket in the cache at path. An expired ticket is an error.
 func readCache(path string) (*ticket, error) {
-	noTicket := func(err error) error { return fmt.Errorf("no valid Kerberos ticket in %s (%w): run kinit", path, err) }
+	noTicket := func(err error) error { return fmt.Errorf("no ticket in %s (%w): run kinit", path, err) }
 	b, err := readFile(path)
 	if err != nil {
 		return nil, noTicket(err)
@@ -111,7 +111,7 @@ func readCache(path string) (*ticket, error) {
 		return nil, noTicket(err)
 	}
 	if time.Now().After(tgt.expires) {
-		return nil, noTicket(fmt.Errorf("the ticket expired at %s", formatTime(tgt.expires)))
+		return nil, noTicket(fmt.Errorf("it expired at %s", formatTime(tgt.expires)))
 	}
 	return tgt, nil
 }
@@ -120,7 +120,7 @@ func parseCache(b []byte) (tgt *ticket, err error) {
 	f := &fieldReader{rest: b}
 	version := f.readUint(2)
 	if version != 0x0503 && version != 0x0504 {
-		return nil, errors.New("the file is not a ticket cache")
+		return nil, errors.New("it is not a ticket cache")
 	}
 	if version == 0x0504 {
 		f.readBytes(2) // skip the header, which holds the KDC's clock offset
@@ -160,9 +160,9 @@ func parseCache(b []byte) (tgt *ticket, err error) {
 	case tgt != nil:
 		return tgt, nil
 	case f.truncated:
-		return nil, errors.New("the ticket cache is corrupt or truncated")
+		return nil, errors.New("it is corrupt or truncated")
 	}
-	return nil, errors.New("the cache has no ticket-granting ticket")
+	return nil, errors.New("it has no ticket-granting ticket")
 }
 
 // loginFromClientKeytab returns a Login for the first principal in the keytab at path, as MIT Kerberos does. It skips

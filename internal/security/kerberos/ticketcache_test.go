@@ -27,8 +27,8 @@ func TestLoginFromCache(t *testing.T) {
 		{"", "FILE:" + dir + "/cc_%{euid}", ""},
 		{"DIR:" + dir, "KCM:", ""},
 		{"DIR::" + dir + "/tkt7", "", ""},
-		{dir + "/none", dir + "/tkt7", "no valid Kerberos ticket in " + dir + "/none"},
-		{dir + "/short", "", "the ticket cache is corrupt or truncated"},
+		{dir + "/none", dir + "/tkt7", "no ticket in " + dir + "/none"},
+		{dir + "/short", "", "it is corrupt or truncated"},
 		{"", "KEYRING:persistent:%{uid}", "KRB5CCNAME=FILE:" + standard + " kinit"},
 		{"KCM:", dir + "/tkt7", "KRB5CCNAME=FILE:" + standard + " kinit"},
 	} {
@@ -55,7 +55,7 @@ func TestLoginFromCache_ClientKeytab(t *testing.T) {
 	wantError(t, "a server's keytab", err, "no key for a client")
 	env["KRB5CCNAME"] = t.TempDir() + "/none"
 	_, err = login()
-	wantError(t, "a cache that is named", err, "no valid Kerberos ticket in")
+	wantError(t, "a cache that is named", err, "no ticket in")
 }
 
 // TestClientKeytabUsesFirstPrincipal: the keytab's first principal other than HTTP/ logs in, regardless of key versions.

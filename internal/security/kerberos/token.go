@@ -30,7 +30,7 @@ const (
 
 func gssFlags(sum types.Checksum) (uint32, error) {
 	if sum.CksumType != chksumtype.GSSAPI || len(sum.Checksum) < 24 || binary.LittleEndian.Uint32(sum.Checksum) != 16 {
-		return 0, errors.New("the client's token is not a GSS-API token: its authenticator has no GSS-API checksum")
+		return 0, errors.New("the client's token is not one of GSS-API: its authenticator has no checksum of that kind")
 	}
 	return binary.LittleEndian.Uint32(sum.Checksum[20:]), nil
 }
@@ -77,21 +77,21 @@ func unframe(token, kind []byte) ([]byte, error) {
 	var outer asn1.RawValue
 	rest, err := asn1.Unmarshal(token, &outer)
 	if err != nil || len(rest) > 0 || outer.Class != asn1.ClassApplication || outer.Tag != 0 {
-		return nil, errors.New("the authentication token is not a GSS-API token")
+		return nil, errors.New("the token is not one of GSS-API")
 	}
 	body, ok := bytes.CutPrefix(outer.Bytes, krb5OID)
 	if !ok {
-		return nil, errors.New("the authentication token is not a Kerberos 5 token")
+		return nil, errors.New("the token is not one of Kerberos 5")
 	}
 	if body, ok := bytes.CutPrefix(body, tokenError); ok {
 		var refused messages.KRBError
 		if err := refused.Unmarshal(body); err != nil {
-			return nil, errors.New("the peer refused Kerberos authentication with an error that cannot be decoded")
+			return nil, errors.New("the other side refuses, for a reason that cannot be read")
 		}
-		return nil, fmt.Errorf("the peer refused Kerberos authentication: %w", refused)
+		return nil, fmt.Errorf("the other side refuses: %w", refused)
 	}
 	if body, ok = bytes.CutPrefix(body, kind); !ok {
-		return nil, errors.New("the Kerberos 5 token has an unexpected message type")
+		return nil, errors.New("the token of Kerberos 5 is of another kind")
 	}
 	return body, nil
 }

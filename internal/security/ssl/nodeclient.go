@@ -114,8 +114,8 @@ func ForLocalNode(settings *hadoopconf.JournalNode) (config *tls.Config, hint st
 		return nil, "", withConfigKey(err, keys, keys)
 	}
 	config.Certificates = client.TLS("").Certificates
-	hint = fmt.Sprintf("the client certificate came from %s = '%s': make ssl.server.truststore.location trust that certificate, "+
-		"or set hadoop.ssl.require.client.cert to true and ssl.client.keystore.location to a keystore with a trusted certificate",
+	hint = fmt.Sprintf("the certificate of %s = '%s' was sent as the client certificate: ssl.server.truststore.location must trust it, "+
+		"or set hadoop.ssl.require.client.cert to true and ssl.client.keystore.location to a store whose certificate it trusts",
 		keys.Key, keys.Location)
 	return config, hint, nil
 }

@@ -70,7 +70,7 @@ func TestReloadPEM(t *testing.T) {
 	if err := os.Remove(keyFile); err != nil {
 		t.Fatal(err)
 	}
-	if got := served(); got != "ECDSA" || !strings.Contains(log.String(), "the private key from "+keyFile+": the file cannot be opened") {
+	if got := served(); got != "ECDSA" || !strings.Contains(log.String(), "the private key's file "+keyFile+": the file cannot be opened") {
 		t.Errorf("without a key: %s\n%s", got, log.String())
 	}
 }

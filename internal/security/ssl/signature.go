@@ -18,8 +18,7 @@ func (s Environment) warnOfWeakSignature(file string, key tls.Certificate) {
 		c, err := x509.ParseCertificate(der)
 		if err == nil && slices.Contains(weakSignatures, c.SignatureAlgorithm) && !bytes.Equal(c.RawIssuer, c.RawSubject) {
 			s.Logger.Warn(
-				"a certificate of this node has a weak signature, so segment recovery on other gojn nodes may fail: "+
-					"have the certificate reissued with SHA-256",
+				"a certificate of this node has a weak signature, so a recovery on another gojn node may fail: have it signed with SHA-256",
 				"file", file, "subject", c.Subject, "signature", c.SignatureAlgorithm.String())
 		}
 	}

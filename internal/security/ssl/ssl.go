@@ -115,7 +115,7 @@ func (s Store) pemKey(certificates []byte) ([]tls.Certificate, error) {
 	if s.KeyLocation != "" {
 		var err error
 		if key, err = readFile(s.KeyLocation); err != nil {
-			return nil, fmt.Errorf("cannot load the private key from %s: %w", s.KeyLocation, err)
+			return nil, fmt.Errorf("the private key's file %s: %w", s.KeyLocation, err)
 		}
 	}
 	pair, err := keystore.ReadPEMKey(certificates, key)

@@ -30,7 +30,7 @@ func newTrustStore(list []*x509.Certificate) *trustStore {
 // must chain to a trusted authority, and both it and the intermediates must be valid at time now.
 func (t *trustStore) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
 	if len(chain) == 0 {
-		return errors.New("no certificate was presented")
+		return errors.New("there is none")
 	}
 	options := x509.VerifyOptions{Intermediates: x509.NewCertPool(), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}}
 	if t != nil {

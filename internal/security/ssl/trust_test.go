@@ -70,7 +70,7 @@ func TestTrust(t *testing.T) {
 		"the same name and key, another one":        {[]*x509.Certificate{pinned}, []*x509.Certificate{twin}, "expired"},
 		"another authority":                         {[]*x509.Certificate{otherCA}, []*x509.Certificate{leaf}, "unknown authority"},
 		"for another use":                           {[]*x509.Certificate{oldCA}, []*x509.Certificate{made("l", oldCA, false, client)}, "usage"},
-		"none":                                      {[]*x509.Certificate{oldCA}, nil, "no certificate"},
+		"none":                                      {[]*x509.Certificate{oldCA}, nil, "none"},
 		"one that is trusted after one that is not": {[]*x509.Certificate{pinned}, []*x509.Certificate{leaf, pinned}, "unknown authority"},
 	} {
 		err := newTrustStore(c.trusted).verify(c.chain, server, now)
