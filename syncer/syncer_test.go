@@ -89,7 +89,7 @@ func TestWatch(t *testing.T) {
 		b.corruptAndOpen(1, 3)
 		advanceTime(30 * time.Minute)
 		b.wantSegments("[[1,3]]")
-		b.wantNotRepaired("no JournalNodes are configured")
+		b.wantNotRepaired("no key names the nodes")
 	})
 }
 

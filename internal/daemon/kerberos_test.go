@@ -260,7 +260,7 @@ func TestSecureRealmFromJVMProperties(t *testing.T) {
 func TestSecureLoginFails(t *testing.T) {
 	r := newRealm(t)
 	n := r.writeEdits(r.startNode("dfs.journalnode.rpc-address", "h1:0", "dfs.journalnode.rpc-bind-host", "127.0.0.1"))
-	n.log.Await(t, nil, 1, "level=ERROR", "the node cannot log in", "names no KDC")
+	n.log.Await(t, nil, 1, "level=ERROR", "the node cannot log in", "lists no KDC")
 	for page, want := range map[string]struct {
 		status int
 		text   string

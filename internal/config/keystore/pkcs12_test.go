@@ -77,7 +77,7 @@ func TestPKCS12Iterations(t *testing.T) {
 				}
 				bad := slices.Clone(c.store)
 				copy(bad[at:], tooMany)
-				if err := c.read(bad); err != nil && strings.Contains(err.Error(), "hashed 8388607 times") {
+				if err := c.read(bad); err != nil && strings.Contains(err.Error(), "iteration count 8388607") {
 					refused++
 				} else if !errors.Is(err, ErrPassword) {
 					t.Errorf("%s, at %d: %v", name, at, err)
