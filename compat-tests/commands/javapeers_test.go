@@ -112,7 +112,7 @@ func TestCommands_JavaNodes(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)
 		first, last := c.nodes[0], c.nodes[2]
-		c.want(0, "journalnode status", "3 of 3 nodes receive", first.RPC+` +ok +1 +11 +12 +0 +0 .* java`)
+		c.want(0, "journalnode status", "3 of 3 nodes have the last writer's edits", first.RPC+` +ok +1 +11 +12 +0 +0 .* java`)
 		c.want(0, "journalnode fsck", "in order; 6 intact")
 		c.want(0, "journalnode edits diff "+first.RPC+" "+last.RPC, "1-10: same")
 

@@ -332,9 +332,9 @@ func TestAdvice_Forbidden(t *testing.T) {
 			check(t, j.WaitListening(o.Ctx))
 			o.WriteAcrossRoll()
 		}
-		for _, command := range []string{"fsck", "status"} {
+		for command, cause := range map[string]string{"fsck": "permission", "status": "denies this user or host access"} {
 			output := o.Paste(o.Journals[0].RPC, "HADOOP_USER_NAME=guest journalnode "+command)
-			if !strings.Contains(output, "403") || !strings.Contains(output, "permission") || strings.Contains(output, "--repair") {
+			if !strings.Contains(output, "403") || !strings.Contains(output, cause) || strings.Contains(output, "--repair") {
 				t.Errorf("%s does not report the missing permission", command)
 			}
 			o.PasteSteps(output)

@@ -188,18 +188,25 @@ func (n Node) NodeJournals() quorum.NodeJournals {
 	return quorum.NodeJournals{Name: n.Address, Now: s, Kept: h.Kept}
 }
 
-// withUnreadableEpochs returns the node as Broken if its /jmx has -1 for an epoch. An RPC would have failed, and the node's
-// other numbers mean nothing.
+// withUnreadableEpochs returns the node with an error if its /jmx has -1 for an epoch, because its other numbers then mean
+// nothing. A healthy Java JournalNode also reports -1 for ten seconds after a format, so only a gojn node is known to be Broken.
 func (n Node) withUnreadableEpochs() Node {
-	if n.Error != "" || !n.Formatted || (n.Promised >= 0 && n.Writer >= 0) {
+	if n.Error != "" || !n.Formatted || min(n.Promised, n.Writer) >= 0 {
 		return n
 	}
-	reason := "its last-promised-epoch or last-writer-epoch file is empty or unreadable"
-	if n.Health != nil {
-		reason = cmp.Or(n.Health.OpenError, reason)
+	failed := Node{Peer: n.Peer, Address: n.Address, URL: n.URL, Reachable: true, Kind: n.Kind, Release: n.Release, Version: n.Version,
+		Writing: WritingUnknown, Health: n.Health}
+	switch {
+	case n.Health != nil && n.Health.OpenError != "":
+		failed.Broken = true
+		failed.Error = n.Health.OpenError
+	case n.Listed: // The node could read its journal.
+		return n
+	default:
+		failed.Error = "reports no epoch in /jmx: unless it was formatted just now, run 'journalnode status' on a JournalNode's host, " +
+			"as a user who may read its keytab"
 	}
-	return Node{Peer: n.Peer, Address: n.Address, URL: n.URL, Reachable: true, Kind: n.Kind, Release: n.Release, Version: n.Version,
-		Writing: WritingUnknown, Health: n.Health, Broken: true, Error: reason}
+	return failed
 }
 
 // IsGojn reports whether the node is known to run gojn. Unlike Kind, it also works for a node that cannot open the

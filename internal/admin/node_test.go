@@ -228,3 +228,26 @@ func TestOpenSegmentDamage(t *testing.T) {
 		}
 	}
 }
+
+// TestUnreadableEpochs: -1 in /jmx is never taken for an epoch, and calls for a repair only if the node confirms the fault.
+func TestUnreadableEpochs(t *testing.T) {
+	unreadable := &servlet.JournalHealth{OpenError: "last-promised-epoch is empty"}
+	for name, test := range map[string]struct {
+		node   Node
+		want   string // the beginning of the error
+		broken bool
+	}{
+		"gojn":                   {Node{Formatted: true, Listed: true, Promised: -1, Health: unreadable}, unreadable.OpenError, true},
+		"Java, without a keytab": {Node{Formatted: true, Writer: -1}, "reports no epoch", false},
+		"Java, just formatted":   {node: Node{Formatted: true, Listed: true, Promised: 1, Writer: -1}},
+		"gojn, just formatted":   {node: Node{Formatted: true, Listed: true, Writer: -1, Health: &servlet.JournalHealth{}}},
+		"never written":          {node: Node{Formatted: true}},
+		"not formatted":          {node: Node{Promised: -1, Writer: -1}},
+		"another error":          {Node{Formatted: true, Promised: -1, Error: "timeout"}, "timeout", false},
+	} {
+		n := test.node.withUnreadableEpochs()
+		if got, _, _ := strings.Cut(n.Error, " in /jmx"); got != test.want || n.Broken != test.broken {
+			t.Errorf("%s: %+v", name, n)
+		}
+	}
+}

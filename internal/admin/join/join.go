@@ -119,7 +119,7 @@ func (p *Plan) update(d diagnose.Diagnosis) bool {
 	case len(self.Gaps) == 0:
 		return true
 	case p.cluster.Settings.Sync.Enabled:
-		p.Next = "wait while the node downloads txids " + admin.FormatRanges(self.Gaps)
+		p.Next = "the node is downloading txids " + admin.FormatRanges(self.Gaps)
 	default:
 		p.Next = "txids " + admin.FormatRanges(self.Gaps) + " will not be copied to this node unless dfs.journalnode.enable.sync is true"
 		return true
