@@ -251,7 +251,7 @@ long: ## run the parts that have not passed or are stale, and keep the results i
 evidence: ## move the results of make long into docs/internals/evidence.md, and mark the stale ones
 	@go run -C internal/tools ./long -evidence
 
-release-check: ## run the parts that a patch release needs (under 3 h)
+release-check: ## run the parts that a patch release needs (about 3 h)
 	@$(MAKE) long PARTS='$(PATCH_PARTS)'
 
 soak: hadoop-tools ### fuzz each target for 5 min, and run the compat tests five times and under the race detector (1 day)

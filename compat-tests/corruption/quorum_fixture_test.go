@@ -78,7 +78,7 @@ func newBareQuorum(t *testing.T, keys hadoop.Properties) *nodeset.BareQuorum {
 func newBareQuorumIn(t *testing.T, keys hadoop.Properties, dirs ...string) *nodeset.BareQuorum {
 	t.Helper()
 	if harness.IsControlRun() {
-		t.Skip("Java's nodes are the control of TestQuorumDamage_NameNode*")
+		t.Skip("Java's nodes are the control of TestCorruption_NameNode*")
 	}
 	site := must(hadoop.NewSite(harness.SiteDir(t), nil))(t)
 	t.Cleanup(func() {
