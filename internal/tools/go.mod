@@ -4,7 +4,7 @@ module gojn/internal/tools
 
 go 1.26.0
 
-toolchain go1.26.8
+toolchain go1.26.12
 
 require (
 	github.com/bufbuild/protocompile v0.14.1

@@ -2,7 +2,7 @@ module gojn/packaging/helm/test
 
 go 1.26.0
 
-toolchain go1.26.8
+toolchain go1.26.12
 
 replace gojn => ../../..
 
