@@ -91,14 +91,15 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, now time.Time) {
 	h.Newest = in.Newest
 	if err := inspect.Denied(in.Findings); err != nil {
-		h.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct its owner or mode", err)
+		h.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct the file's owner or permissions", err)
 	}
 	elapsed := now.Sub(in.began)
 	if in.running != nil && elapsed >= in.hangTimeout(op) {
-		h.DiskError = fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not answered for %s", s.Root,
+		h.DiskError = fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not responded for %s", s.Root,
 			elapsed.Truncate(time.Second)).WithRemedy(s.Root)
 	} else if in.Disk != nil {
-		h.DiskError = fault.DiskFails.Errorf("%s cannot be written: %w. Correct its mount, owner or mode, or replace the disk",
+		h.DiskError = fault.DiskFails.Errorf("%s cannot be written: %w. Check the mount and the directory's owner and permissions, "+
+			"or replace the disk",
 			s.Root, in.Disk)
 	}
 	h.OpenError = cmp.Or(h.OpenError, readFault(in.SmallFiles, s.Root))

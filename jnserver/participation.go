@@ -135,7 +135,7 @@ func (w *writerTracker) handleEvent(jid string, e journal.Event) journal.Event {
 		}
 	case journal.SegmentFinalized:
 		if s := w.forJournal(jid); s.Writing && s.First == e.First {
-			reason := fmt.Sprintf("the active NameNode has finalized segment %d and not started another one here", e.First)
+			reason := fmt.Sprintf("the active NameNode has finalized segment %d but has not started the next segment on this node", e.First)
 			s.Participation = Participation{Reason: reason}
 			s.finalizedAt = w.clock.Now()
 		}

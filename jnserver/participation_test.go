@@ -49,7 +49,7 @@ func TestParticipationEvents(t *testing.T) {
 	now.Advance(time.Minute)
 	n.ReportStopped(time.Minute)
 	n.ReportStopped(time.Minute)
-	want("finalized for a minute", "none: the active NameNode has finalized segment 4 and not started another one here")
+	want("finalized for a minute", "none: the active NameNode has finalized segment 4 but has not started the next segment on this node")
 	_ = c.start(1, 5)
 	want("another segment", "part 5")
 	_ = c.newEpoch(2, nil)

@@ -125,10 +125,11 @@ func (n *Node) remedy(jid, host string, req any, err error) (string, *writerProb
 	case errors.Is(err, vfs.ErrLocked), errors.Is(err, storage.ErrLostLock):
 		return "stop the other process that has locked the directory", &writerProblem{fileErr: err}
 	case errors.As(err, &path), errors.As(err, &link):
-		return "repair that path, or its permissions for the user of this process; a restart is not needed", &writerProblem{fileErr: err}
+		return "repair that file or directory, or give the JournalNode's user access to it; a restart is not needed",
+			&writerProblem{fileErr: err}
 	case javaerr.ClassOf(err) == javaerr.JournalNotFormatted:
 		return "in a new cluster, format the journal (hdfs namenode -initializeSharedEdits); " +
-			"otherwise restore this node as one that has lost its disk", &writerProblem{unformatted: true}
+			"otherwise this node has lost its data: follow the steps from 'journalnode status'", &writerProblem{unformatted: true}
 	case isNewEpoch && j != nil && j.Snapshot().Formatted():
 		requested := storageInfo(newEpoch.GetNsInfo().GetStorageInfo())
 		if journal.CheckNamespace("", j.Snapshot().Info, requested) == nil {

@@ -102,8 +102,8 @@ refuses_with_restricted_jmx() {
   xml hadoop.security.authorization true hadoop.security.instrumentation.requires.admin true dfs.cluster.administrators nobody |
     inside tee $site >/dev/null
   restart_second
-  expect "check cannot examine the peer" "*warning  peer 127.0.0.2:8485/ns1: could not examine*403*" inside gojn-switch check
-  expect "to-gojn refuses" "*127.0.0.2:8485: its segments show*code 1" inside sh -c 'gojn-switch to-gojn 2>&1; echo code $?'
+  expect "check cannot examine the peer" "*warning  peer 127.0.0.2:8485/ns1: cannot determine*403*" inside gojn-switch check
+  expect "to-gojn refuses" "*127.0.0.2:8485: its list of segments shows*code 1" inside sh -c 'gojn-switch to-gojn 2>&1; echo code $?'
   inside mv $site.open $site
 }
 

@@ -176,7 +176,8 @@ func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string
 	if err != nil {
 		// net/http closes the connection if a response is shorter than its Content-Length, so the client will notice
 		// the failure.
-		h.logDownload(r, slog.LevelWarn, "failed "+key, "a segment was not sent completely", append(args, "err", err)...)
+		h.logDownload(r, slog.LevelWarn, "failed "+key, "a client's download of a segment ended before it was complete",
+			append(args, "err", err)...)
 		return
 	}
 	if b.truncated > 0 {

@@ -35,7 +35,7 @@ func (h *handler) serveLogs(w http.ResponseWriter, r *http.Request) {
 	case h.logReaders <- struct{}{}:
 		defer func() { <-h.logReaders }()
 	default:
-		h.sendError(w, r, http.StatusServiceUnavailable, "too many logs are being read")
+		h.sendError(w, r, http.StatusServiceUnavailable, "too many concurrent requests for log files")
 		return
 	}
 	name := strings.Trim(strings.TrimPrefix(r.URL.Path, "/logs/"), "/")

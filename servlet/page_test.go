@@ -148,7 +148,7 @@ func TestPage(t *testing.T) {
 			"missing 4500001–4520000, 4802001–4803318; damaged 4801100–4801822", "2 segments to be fetched", "1318 ahead", "connection refused", "others may read"},
 		"unformatted": {"Ready for a NameNode", "No NameNode is writing: 3 of 3 nodes", "It is not formatted here"},
 		"none":        {"No journals yet", "This node has no journals, and no NameNode has written to it"},
-		"hundred":     {"Not in the quorum of 1 of 100 journals", "Degraded: 1 of 100 journals", "ns17", "does not vote", "ns42", "not in the quorum", "ns77", "lagging", "ns0"},
+		"hundred":     {"Not in the quorum for 1 of 100 journals", "Degraded: 1 of 100 journals", "ns17", "does not vote", "ns42", "not in the quorum", "ns77", "lagging", "ns0"},
 	} {
 		got := get(t, servePage(t, samplePages()[name])+"/")
 		rest := textOf(t, got.body)

@@ -142,7 +142,7 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 	case slices.ContainsFunc(journals, justFormatted):
 		return "A format has replaced the edits", reason, true
 	case out > 0 && out < len(p.InQuorum.Journals):
-		return fmt.Sprintf("Not in the quorum of %d of %d journals", out, len(p.InQuorum.Journals)), reason, true
+		return fmt.Sprintf("Not in the quorum for %d of %d journals", out, len(p.InQuorum.Journals)), reason, true
 	case !p.InQuorum.InQuorum:
 		return "Does not take part in the quorum", reason, true
 	case len(journals) == 0:

@@ -474,9 +474,9 @@ var fsckPaths = []struct{ name, words string }{
 	{"no vote, as the node has only joined", "this node takes no part in failovers, and the remaining nodes"},
 	{"no vote, as a node is silent", "may have more edits"},
 	{"no vote, as copies contradict each other", "conflicts with the copy from"},
-	{"no vote, as committed txids are gone", "are committed, and no node has them"},
+	{"no vote, as committed txids are gone", "were committed, but no node has them"},
 	{"no vote, as damage may hide edits", "in failovers, but the copy from"},
-	{"no vote, as a segment is missing", "while it lacks a segment"},
+	{"no vote, as a segment is missing", "its missing segments are restored"},
 }
 
 func (r *repairOperator) countReached(report fsck.Report) {

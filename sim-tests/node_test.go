@@ -260,7 +260,7 @@ var repairPaths = []struct{ name, message, detail string }{
 	{"empty segment set aside", "log segment set aside", ".empty"},
 	{"half an upgrade undone", "an unfinished upgrade was undone", ""},
 	{"formatted after another node", "the journal was formatted with another node's storage info", ""},
-	{"vote given back", "the journal votes again", ""},
+	{"vote given back", "the journal takes part in failovers and recoveries again", ""},
 	{"promise learned from other nodes", "promised epoch raised", "other JournalNodes"},
 	{"full disk has room again", "enough disk space again", ""},
 }

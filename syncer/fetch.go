@@ -204,6 +204,6 @@ func (r *fetchRound) logResult(err error, took time.Duration) {
 			"some segments could not be fetched from any node: trying again soon", args...)
 	case r.installedSegments.Load() > 0:
 		r.limitedLog.Forget("fetching")
-		r.log.Info("gaps are filled: no committed segment is missing here", args...)
+		r.log.Info("gaps are filled: this node has all committed segments", args...)
 	}
 }

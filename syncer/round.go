@@ -182,7 +182,7 @@ func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, er
 		return a, err
 	}
 	if s.limitedLog.Forget("nodes") {
-		s.log.Info("the addresses of the other JournalNodes can be determined again")
+		s.log.Info("the addresses of the other JournalNodes are known again")
 	}
 	manifests := make([]peers.Manifest, len(list.Peers))
 	errs := make([]error, len(list.Peers))

@@ -98,7 +98,8 @@ func (m *backupMaintainer) prune(journal string) (notes []string, err error) {
 		notes = append(notes, "--keep has found corruption in the backup: "+problem)
 	}
 	if pruned.Entries > 0 {
-		notes = append(notes, fmt.Sprintf("removed %d entries; the backup now begins at txid %d", pruned.Entries, pruned.Image))
+		notes = append(notes, fmt.Sprintf("--keep removed %d old backup entries; the backup now begins at txid %d",
+			pruned.Entries, pruned.Image))
 	}
 	return notes, err
 }

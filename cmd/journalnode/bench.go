@@ -93,6 +93,7 @@ func benchDisk(t *tool) error {
 		t.printTable(rows)
 		t.linef("With such disks a NameNode needs at least %s for a mkdir, rename or delete, "+
 			"and a single client can do at most %d per second.", ms(runs[0].P50), runs[0].ChangesPerSecond)
-		t.linef("Clients share syncs. CHANGES/S is the disk's limit; the network and the NameNode add their own time.")
+		t.linef("Edits from concurrent clients are batched into one sync. CHANGES/S is the disk's limit; " +
+			"the network and the NameNode add their own time.")
 	})
 }

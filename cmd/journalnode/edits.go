@@ -196,7 +196,7 @@ func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 	explicit := len(paths) > 0
 	if !explicit {
 		if t.Bool("prefer-backup") {
-			return nil, errors.New("--prefer-backup needs the directory as an argument")
+			return nil, errors.New("--prefer-backup needs a SOURCE: specify the directory that holds the backup")
 		}
 		if paths, err = configuredEditsDirs(t); err != nil {
 			return nil, err

@@ -46,7 +46,7 @@ func diffEdits(t *tool) error {
 	}
 	sameJournals := slices.EqualFunc(logsA, logsB, func(a, b edits.Log) bool { return a.Journal == b.Journal })
 	if len(logsA)+len(logsB) > 2 && !sameJournals {
-		return fmt.Errorf("%s has %s, but %s has %s; choose a journal with --journal",
+		return fmt.Errorf("the sources have different journals: %s has %s, but %s has %s; choose a journal with --journal",
 			t.positional[0], logNames(logsA), t.positional[1], logNames(logsB))
 	}
 	results := make([]edits.Comparison, len(logsA))
@@ -81,7 +81,7 @@ func openDiffOperand(t *tool, name string) (logs []edits.Log, isNode bool, err e
 	}
 	cluster, err := t.cluster()
 	if err != nil {
-		return nil, true, fmt.Errorf("%s is not a file or directory, and the JournalNodes are not known: %w", name, err)
+		return nil, true, fmt.Errorf("%s is not a file or directory, and cannot be looked up as a JournalNode: %w", name, err)
 	}
 	logs, err = edits.OnNode(t.ctx, cluster, strings.TrimSuffix(name, "/"))
 	if err == nil && len(logs) == 0 {

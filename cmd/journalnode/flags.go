@@ -29,7 +29,7 @@ type arguments struct {
 	warnings   []string
 }
 
-const formatAdvice = "a NameNode formats the journal; 'journalnode join' formats a node like the others"
+const formatAdvice = "a NameNode formats a new journal; to add this node to an existing journal, run 'journalnode join'"
 
 // ignoredArguments lists harmless arguments that existing deployments pass to the Java JournalNode, which ignores them.
 // The run and check commands accept them with a warning. The keys are in lower case, because Hadoop matches its options

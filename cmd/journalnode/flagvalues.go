@@ -99,7 +99,7 @@ func localPath(text string) (string, error) {
 	if after, hasHost := strings.CutPrefix(rest, "/"); hasHost {
 		host, path, _ := strings.Cut(after, "/")
 		if host != "" && host != "localhost" {
-			return "", fmt.Errorf("the URL names the host %s; a local path is file:///%s", host, after)
+			return "", fmt.Errorf("a file URL cannot name a host (%s); for a local path, write file:///%s", host, after)
 		}
 		rest = path
 	}

@@ -235,7 +235,7 @@ func TestHealthCheckInQuorum(t *testing.T) {
 		{respondWith(503, `{"inQuorum":false,"reason":"a: not known yet","journals":[]}`), 1, "not in quorum: a: not known yet"},
 		{respondWith(200, `{"inQuorum":false,"reason":"odd"}`), 1, "not in quorum: odd"},
 		{respondWith(503, `{"inQuorum":true,"reason":"odd"}`), 1, "not in quorum: odd"},
-		{respondWith(404, "<html>Not Found"), 1, "does not have /in-quorum (404 Not Found): it runs an older gojn, or the Java JournalNode"},
+		{respondWith(404, "<html>Not Found"), 1, "has no /in-quorum (404 Not Found): it runs an older gojn, or the Java JournalNode"},
 		{respondWith(200, `{"status":"ok","ready":true}`), 1, "but does not seem to be a JournalNode"},
 		{respondWith(503, `no backend`), 1, "but does not seem to be a JournalNode"},
 	} {
@@ -338,7 +338,7 @@ func TestHTTPS_HealthCertificate(t *testing.T) {
 		want                 []string // substrings of the error, or nil if the check succeeds
 	}{
 		{"the server's own", "false", serverTrust, []string{"ssl.server.keystore.location = '" + serverStore + "'",
-			"ssl.server.truststore.location must trust it", "hadoop.ssl.require.client.cert"}},
+			"certificate to ssl.server.truststore.location", "hadoop.ssl.require.client.cert"}},
 		{"a client's that is not trusted", "true", serverTrust, []string{"ssl.client.keystore.location = '" + clientStore + "'"}},
 		{"a client's", "true", clientTrust, nil},
 	} {

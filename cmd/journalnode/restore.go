@@ -103,7 +103,7 @@ func liveJournal(t *tool, name string) backup.LiveJournalFunc {
 				return backup.Source{Cluster: cluster, Journal: j, Poll: look, Timeout: t.Duration("timeout")}, nil
 			}
 		}
-		return backup.Source{}, fmt.Errorf("dfs.namenode.shared.edits.dir names no journal %s", name)
+		return backup.Source{}, fmt.Errorf("dfs.namenode.shared.edits.dir does not list journal %s", name)
 	}
 }
 
@@ -135,7 +135,7 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 		t.linef("# %s %s. The cluster is unchanged.", verb, plan.Dir)
 		switch plan.Use {
 		case backup.JournalKept:
-			t.linef("# The journal continues the backup. These commands keep the journal, and the NameNodes read it to its end.")
+			t.linef("# The journal continues where the backup ends. These commands keep the journal, and the NameNodes read all its edits.")
 		case backup.JournalUnknown:
 			t.linef("# The JournalNodes could not be queried. "+
 				"These commands restore to txid %d, and work only if the nodes have no journal.", plan.TxID)
@@ -157,14 +157,15 @@ func printRestoreSteps(t *tool, plan *backup.Plan) {
 	t.linef("# Run the commands in bash as root, with HADOOP_CONF_DIR and HADOOP_USER_NAME exported. On a secure cluster, run kinit first.")
 	t.linef("# Stop at the first command that fails; each may be repeated.")
 	if !t.IsSet("systemd") {
-		t.linef("# They use Hadoop's scripts, so the daemons' user may run them too. If systemd runs a daemon, restore with --systemd.")
+		t.linef("# The commands use Hadoop's scripts, so the service user may also run them. For daemons under systemd, " +
+			"run 'journalnode restore' with --systemd.")
 	}
 	printGroup("First paste these functions into each shell that you use. Pasting them changes nothing", plan.Functions())
 	for _, step := range plan.Steps {
 		printGroup("On "+step.Where+": "+step.What, step.Text)
 	}
 	if plan.Use != backup.JournalKept {
-		printGroup("Then continue the backup with a new target", "")
+		printGroup("Then resume backups, using a new target directory", "")
 	}
 }
 
@@ -200,7 +201,7 @@ func verifyBackup(t *tool, target *backup.Target, journals []string) error {
 			for _, problem := range c.Problems {
 				t.linef("%s: %s", c.Journal, problem)
 			}
-			t.linef("%s: %d entries read; the last has the hash %.16s", c.Journal, c.Entries, c.Hash)
+			t.linef("%s: %d backup entries read; the last entry's hash is %.16s", c.Journal, c.Entries, c.Hash)
 			for _, s := range c.Spans {
 				rows = append(rows, []any{c.Journal, s.First, s.Last, formatBackupTime(s.Began), formatBackupTime(s.Latest)})
 			}

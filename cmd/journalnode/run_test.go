@@ -89,7 +89,7 @@ func TestStartFailures(t *testing.T) {
 			keys: func(*testing.T) []string {
 				return []string{"hadoop.security.authorization", "true", "security.qjournal.service.protocol.hosts", "10.0.0.0/99"}
 			},
-			want: wantSubstrings("security.qjournal.service.protocol.hosts = '10.0.0.0/99'", "Could not parse [10.0.0.0/99]", "set addresses")},
+			want: wantSubstrings("security.qjournal.service.protocol.hosts = '10.0.0.0/99'", "Could not parse [10.0.0.0/99]", "list IP addresses")},
 		{name: "blocked groups of a vendor's mapping",
 			keys: func(*testing.T) []string {
 				return []string{"hadoop.security.authorization", "true",

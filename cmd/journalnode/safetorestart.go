@@ -109,7 +109,7 @@ func printRestartVerdicts(t *tool, list []diagnose.Restart) {
 			t.linef("no: %s: %s", r.Journal, r.Reason)
 		}
 		if r.Needed { // the gojn-switch script matches the prefix "needed:"
-			t.notef("needed: an active NameNode of %s needs %s", r.Journal, strings.Join(r.Nodes, " and "))
+			t.notef("needed: the active NameNode of %s needs %s for its quorum", r.Journal, strings.Join(r.Nodes, " and "))
 		}
 	}
 }

@@ -109,12 +109,12 @@ func quorumSummary(s status.Status) string {
 	dependable := s.Dependable()
 	text := fmt.Sprintf("%d of %d nodes receive the active NameNode's edits", inQuorum, len(s.Nodes))
 	if !s.SeesActive() {
-		text = fmt.Sprintf("no NameNode is seen to be active; %d of %d nodes have the last writer's edits", inQuorum, len(s.Nodes))
+		text = fmt.Sprintf("no NameNode is known to be active; %d of %d nodes have the last writer's edits", inQuorum, len(s.Nodes))
 	}
 	if s.Idle {
 		text = fmt.Sprintf("no NameNode is writing; %d of %d nodes are ready", dependable, len(s.Nodes))
 	} else if dependable < inQuorum {
-		text += fmt.Sprintf(", but only %d can handle its next write, roll and failover", dependable)
+		text += fmt.Sprintf(", but only %d can be relied on for the next write, roll or failover", dependable)
 	}
 	switch {
 	case dependable < s.Majority:

@@ -42,7 +42,7 @@ func undoFormat(t *tool) error {
 	}
 	if (t.IsSet("copy") || t.Bool("accept-loss")) && len(cluster.Journals) > 1 {
 		// Some of the journals may have been formatted on purpose.
-		return errors.New("there are several journals: --copy and --accept-loss need one, named with --journal")
+		return errors.New("there are several journals: to use --copy or --accept-loss, choose one with --journal")
 	}
 	o := undo.Options{DryRun: t.Bool("dry-run"), AcceptLoss: t.Bool("accept-loss"), Copy: t.String("copy"),
 		JournalsSelected: t.IsSet("journal"), By: storage.Origin{User: currentUser()}}
@@ -72,7 +72,7 @@ func printUndo(t *tool, r undo.Result, dryRun bool) {
 		line("journal to restore: %s", describeReplacedJournal(*r.Replaced))
 	}
 	for _, other := range r.Others {
-		line("or with --copy %s: %s", other.Copy, describeReplacedJournal(other))
+		line("another copy, which --copy %s restores instead: %s", other.Copy, describeReplacedJournal(other))
 	}
 	for _, n := range r.Nodes {
 		if n.Error != "" {
@@ -110,5 +110,6 @@ func describeReplacedJournal(r undo.Replaced) string {
 	if f.At.IsZero() {
 		return text
 	}
-	return fmt.Sprintf("%s; formatted by %s from %s at %s", text, f.User, f.Client, f.At.UTC().Format(time.DateTime+" MST"))
+	return fmt.Sprintf("%s; replaced by a format that %s ran from %s at %s",
+		text, f.User, f.Client, f.At.UTC().Format(time.DateTime+" MST"))
 }

@@ -423,7 +423,7 @@ func TestBackup_Targets(t *testing.T) {
 		x.startCluster(x.java, 1, keys{providerKey: "jceks://file" + filepath.Join(t.TempDir(), "keys")})
 		conf := x.conf(x.keys)
 		must(x.java.Do(ctx, "zone "+conf+" /zone 128"))(t)
-		x.compare(targetCase{name: "a zone without a KMS", url: "hdfs://localhost:{rpc}/zone/ours/", refused: "needs kms://"})
+		x.compare(targetCase{name: "a zone without a KMS", url: "hdfs://localhost:{rpc}/zone/ours/", refused: "must be a kms://"})
 		x.tool(conf, "fs.FsShell -rm -r /zone/ours/*-java")
 		x.tool(conf, "fs.FsShell -rmdir /zone/ours") // fails if gojn has written anything there
 	})

@@ -123,7 +123,7 @@ func TestCommands_JavaNodes(t *testing.T) {
 		c.want(0, "journalnode fsck --repair "+last.Edits, "repaired +1-5")
 		check(t, last.Start(ctx))
 		c.want(0, "journalnode fsck")
-		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: .*"+last.RPC+": has (written nothing|no segment open)")
+		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: .*"+last.RPC+": has (written no edits|no segment open)")
 		c.want(0, "journalnode safe-to-restart "+last.RPC)
 
 		c.replaceLast()
@@ -194,7 +194,7 @@ func TestCommands_RestrictedJMX(t *testing.T) {
 		const ask = "KRB5CCNAME=none journalnode safe-to-restart --self --timeout 1m"
 		c.want(1, ask, `no: ns1: .*403.*\n$`)
 		restart(c.nodes[0])
-		c.want(1, ask, c.nodes[0].RPC+": its segments show", "(?m)^needed: ")
-		c.want(0, "KRB5CCNAME=none "+harness.Binary(t)+" check || true", "warning +peer "+c.nodes[0].RPC+"/ns1: could not examine")
+		c.want(1, ask, c.nodes[0].RPC+": its list of segments shows", "(?m)^needed: ")
+		c.want(0, "KRB5CCNAME=none "+harness.Binary(t)+" check || true", "warning +peer "+c.nodes[0].RPC+"/ns1: cannot determine")
 	})
 }

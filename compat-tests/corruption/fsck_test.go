@@ -101,7 +101,7 @@ func TestFsck_RepairsQuorum(t *testing.T) {
 		c.repair(nodeset.NodeA, 1, "may have more edits")
 		c.repair(nodeset.NodeB, 1, "may have more edits")
 		c.repair(nodeset.NodeC, 0, "take part in failovers again")
-		c.fsck(nodeset.NodeC, 1, "is marked as wiped")
+		c.fsck(nodeset.NodeC, 1, "may have lost data")
 		c.repair(nodeset.NodeA, 0, "start a NameNode")
 		c.fsck(nodeset.NodeC, 0, "in order")
 		c.takeOverWithAllEdits()

@@ -87,7 +87,7 @@ func promisedAmongJava(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		"-Ddfs.namenode.shared.edits.dir=qjournal://" + spared.RPC + ";" + p.Journals[1].RPC + "/other",
 		"--url", "http://" + spared.HTTP, "--url", "http://" + p.Journals[1].HTTP}
 	cmd := exec.CommandContext(ctx, harness.Binary(t), args...)
-	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), hadoop.JournalID+": no NameNode is seen to be active; 2 of 2 nodes") {
+	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), hadoop.JournalID+": no NameNode is known to be active; 2 of 2 nodes") {
 		t.Errorf("%s", out)
 	}
 

@@ -115,6 +115,6 @@ func TestRollAfterStart_WhileListChanges(t *testing.T) {
 
 		all[3].Kill() // Two nodes are removed.
 		list(all[:3]...)
-		restartAsUnit(o, all[0], "it needs 3 of the nodes in its list for a roll")
+		restartAsUnit(o, all[0], "a roll needs 3 of the JournalNodes in that list")
 	})
 }

@@ -170,7 +170,7 @@ func TestGroups_Providers(t *testing.T) {
 			t.Errorf("with netgroups a group admits a user, or there is no warning:\n%s", ours.Tail(9))
 		}
 		g.Launch(ours, "*", netgroups, hadoop.Properties{ldapsite.KeyBlocked: " " + mine})
-		if ours.WaitServing(ctx) == nil || !strings.Contains(ours.FullLog(), "cannot block the groups in "+ldapsite.KeyBlocked) {
+		if ours.WaitServing(ctx) == nil || !strings.Contains(ours.FullLog(), "cannot deny access to the groups listed in "+ldapsite.KeyBlocked) {
 			t.Errorf("with netgroups and a blocked group:\n%s", ours.Tail(9))
 		}
 	})

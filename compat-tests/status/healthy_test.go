@@ -61,7 +61,7 @@ func TestStatus_StaysGreen(t *testing.T) {
 		})
 		p.StopLoad()
 		text, _ := o.Status()
-		if t.Logf("%d looks; the last:\n%s", looks, text); strings.Contains(text, "the edits begin at txid 1;") {
+		if t.Logf("%d looks; the last:\n%s", looks, text); strings.Contains(text, "the oldest retained edit is txid 1;") {
 			t.Error("nothing was purged")
 		}
 	})

@@ -45,7 +45,7 @@ func TestStatus_DeadActive(t *testing.T) {
 		dead := o.Writer
 		o.StopController(dead)
 		check(t, dead.Pause(ctx))
-		requireGreen(o, "at first", "ns1: no NameNode is seen to be active")
+		requireGreen(o, "at first", "ns1: no NameNode is known to be active")
 		awaitQuestion(o, remedy.DeadActive)
 		o.RequireStatusAsDocumented("dead-active")
 		if o.AutomaticFailover() && !strings.Contains(o.Controllers[1].FullLog(), "Unable to fence") {
@@ -119,7 +119,7 @@ func TestStatus_NoFalseAlarm(t *testing.T) {
 		silent := nodetest.Listen(t).Addr().String()
 		requireGreen := func(when, want string) {
 			requireGreen(o, when, want)
-			requireGreen(o, when+", behind a firewall", "no NameNode is seen to be active",
+			requireGreen(o, when+", behind a firewall", "no NameNode is known to be active",
 				"-D", "dfs.namenode.rpc-address.ns1.nn1="+silent, "-D", "dfs.namenode.http-address.ns1.nn1="+silent)
 		}
 		time.Sleep(beyondLimit)

@@ -148,7 +148,8 @@ func (c *Cluster) addJournalLike(jid string, isNameservice bool, like peers.Jour
 		c.peers.Assume(jid, like, func(ctx context.Context, peer peers.Peer) error { return c.checkSafeToQuery(ctx, peer, like, jid) })
 	}
 	c.Journals = append(c.Journals, j)
-	c.note("journal %s is assumed to use the same JournalNodes as %s: dfs.namenode.shared.edits.dir.<nameservice> does not name it",
+	c.note("journal %s is assumed to use the same JournalNodes as %s: dfs.namenode.shared.edits.dir.<nameservice> does not list its "+
+		"JournalNodes",
 		jid, like.ID)
 }
 
@@ -306,5 +307,5 @@ func (c *Cluster) checkSafeToQuery(ctx context.Context, peer peers.Peer, named p
 		return nil
 	}
 	return errors.New("this Java JournalNode has not opened the journal since startup, " +
-		"and cannot be queried safely unless the journal's nameservice is configured")
+		"and a query could open it in the wrong directory: add the journal's nameservice to this command's site files")
 }

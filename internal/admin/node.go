@@ -203,8 +203,8 @@ func (n Node) withUnreadableEpochs() Node {
 	case n.Listed: // The node could read its journal.
 		return n
 	default:
-		failed.Error = "reports no epoch in /jmx: unless it was formatted just now, run 'journalnode status' on a JournalNode's host, " +
-			"as a user who may read its keytab"
+		failed.Error = "reports no epoch in /jmx, which is normal only just after a format: " +
+			"for details, run 'journalnode status' on a JournalNode's host, as a user who can read the keytab"
 	}
 	return failed
 }

@@ -55,7 +55,7 @@ func QueryVersion(ctx context.Context, rpc *peers.Peers, web nodeclient.Client, 
 	case len(published) == 1:
 		return quorum.VersionOf(published[0]), nil
 	case rpc == nil:
-		return v, errors.New("the node reports its cTime only by RPC, which this command cannot use here")
+		return v, errors.New("the node reports its cTime only by an RPC call that is not available to this command")
 	}
 	v.CTime, err = rpc.CTime(ctx, peer, j)
 	v.HasCTime = err == nil

@@ -229,11 +229,11 @@ func TestHTTPS_ReloadsChangedKeystore(t *testing.T) {
 	}
 	put([]byte("broken"))
 	nodetest.Poll(t, "the broken store is logged", func() bool {
-		return algorithm() == x509.RSA && len(n.log.Matching("what it held before stays in use", file)) > 0
+		return algorithm() == x509.RSA && len(n.log.Matching("keys and certificates stay in use", file)) > 0
 	})
 	put(nodetest.StoreData(t, "ec.jks"))
 	nodetest.Poll(t, "the new key is used", func() bool { return algorithm() == x509.ECDSA })
-	if logged := n.log.Matching("what it held before stays in use"); len(logged) != 1 {
+	if logged := n.log.Matching("keys and certificates stay in use"); len(logged) != 1 {
 		t.Errorf("logged %d times", len(logged))
 	}
 }

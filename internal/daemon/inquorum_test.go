@@ -39,7 +39,7 @@ func TestInQuorum_UnformattedSecondJournal(t *testing.T) {
 		}
 	}
 	for i := range q.nodes {
-		q.awaitInQuorum(i, "ns2: this journal is ignored")
+		q.awaitInQuorum(i, "ns2: this journal is left out")
 	}
 	for _, c := range second[1:] {
 		nodetest.Must(t, c.ForceFormat())
@@ -64,6 +64,6 @@ func TestInQuorum_IgnoresJournalCorruptOnAllNodes(t *testing.T) {
 	}
 	q.startSegment(2)
 	for i := range q.nodes {
-		q.awaitInQuorum(i, "ns2: this journal is ignored")
+		q.awaitInQuorum(i, "ns2: this journal is left out")
 	}
 }

@@ -186,7 +186,7 @@ func sendCommand(ctx context.Context, command string, pid int, request []byte) e
 		return err
 	}
 	if int(server.Pid) != pid {
-		return fmt.Errorf("process %d: %w: another process has bound its socket", pid, ErrNoSocket)
+		return fmt.Errorf("process %d: %w: the socket's address is in use by another process", pid, ErrNoSocket)
 	}
 	if len(request) > 0 {
 		_, _ = c.Write(request) // may fail, because the node rejects unauthorized users without reading the request

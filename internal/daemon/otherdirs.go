@@ -284,8 +284,8 @@ func (v *dirSurvey) conflicts(other hadoopconf.OtherDir, ids []string) (conflict
 		// Hadoop's default edits directory is under /tmp/hadoop, which any user may have created. If this user cannot
 		// access it, a Java JournalNode running as this user could not have stored journals there either.
 		foreign := other.ByDefault && errors.Is(contents.err, fs.ErrPermission)
-		text := fmt.Sprintf("the journals may be in %s, and not in %s, which gojn uses; "+
-			"the first directory cannot be read (%v): make that directory readable, or %s",
+		text := fmt.Sprintf("the journals may be in %s, but that directory cannot be read (%[3]v), and gojn uses %[2]s: "+
+			"make the directory readable, or %[4]s",
 			where, strings.Join(used, " or "), contents.err, v.remedy(other, ""))
 		conflicts = append(conflicts, dirConflict{text: text, dataMissing: mayLackEdits && !foreign})
 	}

@@ -197,7 +197,7 @@ func TestHealthReportsMismatchedClusterID(t *testing.T) {
 	for _, n := range q.nodes {
 		n.peerWatch.CompareNamespace(t.Context(), n.node.Journals()[0])
 	}
-	q.nodes[0].awaitProblem(t, "can never vote", "CID-other")
+	q.nodes[0].awaitProblem(t, "can never take part", "CID-other")
 	q.nodes[1].awaitProblem(t)
 	if _, page := nodetest.Get(t, q.nodes[1].webURL+"/metrics"); !strings.Contains(page, `gojn_journal_configured_nodes{journal="ns1"} 3`) {
 		t.Error(page)

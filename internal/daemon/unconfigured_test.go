@@ -167,7 +167,7 @@ func TestUnconfiguredJournal_FaultsOnlyWarn(t *testing.T) {
 // restarted node is out of the quorum until the writer starts a segment on it, whether or not the node can query its
 // peers about the journal.
 func TestUnconfiguredJournal_AffectsQuorumIfWritten(t *testing.T) {
-	reasons := map[string]string{sharedEdits: "may have the active NameNode's segment open", sharedEdits + ".ns1": "no other node can be asked"}
+	reasons := map[string]string{sharedEdits: "may have the active NameNode's segment open", sharedEdits + ".ns1": "cannot ask the other JournalNodes"}
 	for key, reason := range reasons {
 		t.Run(key, func(t *testing.T) {
 			t.Parallel()

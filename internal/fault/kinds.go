@@ -43,7 +43,7 @@ const (
 	StopNodeSection = "troubleshooting.md#stop-a-node"
 	// StopSafely is the instruction to stop the node once that is safe. A remedy for one journal needs it because other
 	// journals may depend on the node for their quorum.
-	StopSafely = "wait for a yes from '" + SafeToStop + "' (" + StopNodeSection + "); stop the node"
+	StopSafely = "wait until '" + SafeToStop + "' says yes (" + StopNodeSection + "); stop the node"
 )
 
 // These remedies are shared by several kinds.
@@ -64,7 +64,7 @@ var kindTable = []kindInfo{
 	{Silent, Out, "is not responding", Remedy{Command: "systemctl status " + Unit,
 		Note: "is the machine up, and can its ports be reached?"}},
 	{ListedTwice, Out, "is listed twice", Remedy{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
-		Note: "each node must be in that list once: correct the list on all machines, or the DNS records of its hosts"}},
+		Note: "each JournalNode must be listed exactly once: correct the list on all machines, or the DNS records of its hosts"}},
 	{DiskFails, Out, "disk failure", Remedy{Command: "dmesg | tail",
 		Note: "unfreeze, mount or replace the disk of {edits}; a restart does not help"}},
 	{DiskFull, Out, "low disk space", makeRoom},

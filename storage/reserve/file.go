@@ -166,7 +166,7 @@ func (r *File) remove() error {
 	_ = r.FS.SyncDir(path.Dir(r.Path))
 	r.left, r.exists = 0, false
 	r.statValid = true
-	r.err = errors.New("all of it was given back")
+	r.err = errors.New("the node deleted the file to free disk space")
 	return nil
 }
 

@@ -242,7 +242,7 @@ func joinSteps(status string) string {
 		}
 		machines := english.WordSeries(on, "and")
 		if strings.Contains(steps, "systemctl stop") {
-			machines += ", in turn"
+			machines += ", one at a time"
 		}
 		if len(on) > 1 {
 			status = strings.Replace(status, old, "  next, on "+machines+":\n"+steps, 1)

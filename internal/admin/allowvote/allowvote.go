@@ -110,8 +110,10 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	case !c.Withheld:
 		return "nothing to do: the journal in " + r.Root + " already takes part in failovers", nil
 	case writing && !r.AcceptLoss && !hasRecoveryRecord:
-		return "", fmt.Errorf("%s has no last-writer-epoch, so a recovery would prefer any other node's copy, however short. Instead, %s, "+
-			"and run %s", newest.Name, fault.StopSafely, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
+		return "",
+			fmt.Errorf("last-writer-epoch is missing, so a recovery could replace %s with another node's shorter copy. "+
+				"Instead of allow-vote, %s, and run %s",
+				newest.Name, fault.StopSafely, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
 	}
 	others, atRisk, refusal := checkSafeToVote(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
@@ -128,7 +130,8 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 			*p.GiveUp = max(*p.GiveUp, n.Last)
 		}
 	}
-	log.Warn("the journal is allowed to vote, although its last promised epoch is unknown", "dir", r.Root, "note", p.Note)
+	log.Warn("an operator has allowed the journal to take part in failovers, although its last promised epoch is unknown", "dir",
+		r.Root, "note", p.Note)
 	result = "the journal in " + r.Root + " takes part in failovers from now on" + nextStep + lossWarning(refusal, atRisk)
 	return result, allow(p)
 }

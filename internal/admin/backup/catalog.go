@@ -90,7 +90,7 @@ func (c *catalog) load(ctx context.Context, isLast func(*entry) bool) error {
 			return err
 		}
 		if number != next {
-			c.problems = append(c.problems, fmt.Sprintf("entries %d-%d are missing", next, number-1))
+			c.problems = append(c.problems, fmt.Sprintf("the backup's entries %d-%d are missing", next, number-1))
 		}
 		next = number + 1
 		e, err := c.readEntry(number)

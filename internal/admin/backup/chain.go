@@ -74,7 +74,7 @@ func (c *chain) readEntry(number int) (*entry, error) {
 	e := new(entry)
 	err := c.read(path.Join(c.entryDir(number), entryFile), e.decode)
 	if err == nil && e.Number != number {
-		err = fmt.Errorf("the file belongs to entry %d", e.Number)
+		err = fmt.Errorf("the file is misplaced: it describes backup entry %d", e.Number)
 	}
 	if err != nil {
 		return nil, c.entryError(number, entryFile, err)

@@ -118,8 +118,8 @@ func (s *hdfsStore) withRetry(op func(*hdfsSession) error) error {
 		case c != nil && err.Error() == "invalid checksum" && !c.dataNodeFailed.Load():
 			err = errChecksums
 		case weakProtectionPattern.MatchString(err.Error()):
-			err = fmt.Errorf("%w; the target offers less protection than the site files require: "+
-				"if the target's cluster has its own site files, specify their directory with --target-config", err)
+			err = fmt.Errorf("%w; the target cluster offers weaker SASL protection than the site files require: "+
+				"if that cluster has its own site files, specify their directory with --target-config", err)
 		}
 		return wrapAccessError(err)
 	}

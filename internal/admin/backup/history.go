@@ -11,7 +11,7 @@ import (
 	"gojn/internal/admin"
 )
 
-const newTargetAdvice = "this backup cannot be extended, so continue with a new target"
+const newTargetAdvice = "this backup cannot be continued, so start a new backup in a new target"
 
 func divergedErrorf(format string, args ...any) error {
 	return refusef("%s: the cluster was restored or rolled back; %s", fmt.Sprintf(format, args...), newTargetAdvice)

@@ -20,7 +20,7 @@ func TestSameHistory(t *testing.T) {
 		"other ones before idle ones":  {3, ".1. .7. .. .. .3.", "refused: jn0 has transactions in segment 4-6", "[3-10]"},
 		"only an image of the other":   {10, ".1. .7. .. ..", "refused", "[3-10]"},
 		"purged, but the image proves": {8, "________ .. .3.", "ok", "[3-13]"},
-		"nothing proves":               {12, "________ .. .3.", "gap: the nodes no longer have", "[3-10 12-13]"},
+		"nothing proves":               {12, "________ .. .3.", "gap: cannot verify", "[3-10 12-13]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newFixture(t)

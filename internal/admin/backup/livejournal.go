@@ -43,7 +43,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 		err = s.pollJournalNodes(ctx)
 	}
 	replace := func(why error) (JournalUse, string, error) {
-		warning := fmt.Sprintf("The journal does not continue the backup, and the restore commands move the journal aside: %v.", why)
+		warning := fmt.Sprintf("The journal cannot be used with this backup, so the restore commands move it aside: %v.", why)
 		return JournalReplaced, warning, nil
 	}
 	refuse := func(format string, args ...any) (JournalUse, string, error) {
@@ -81,14 +81,14 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 	case !s.majorityResponds():
 		return refuse("its edits cannot be read from a majority of the nodes: %v", s.result.Notes)
 	case end < p.TxID && s.quorum.Count(endUnknown) == 0:
-		return replace(fmt.Errorf("the journal ends at txid %d", end))
+		return replace(fmt.Errorf("the journal ends at txid %d, before the restore point", end))
 	case gap > 0:
 		return refuse("no node has txid %d, and a NameNode needs all edits after the fsimage at txid %d: "+
 			"restore the segments (journalnode fsck)", gap, p.Image)
 	}
 	if !proved {
-		warning = "The journal has the backup's namespace and appears to continue the backup, " +
-			"but the two overlap too little to rule out that they have diverged."
+		warning = "The journal has the backup's namespace, and its edits appear to follow the backup's. " +
+			"This cannot be verified, because the journal and the backup have too few edits in common."
 	}
 	return JournalKept, warning, nil
 }
@@ -96,7 +96,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 func (p *Plan) unknownJournalWarning(why error) string {
 	return fmt.Sprintf("The JournalNodes cannot be queried for edits after txid %d: %v. "+
 		"The restore commands work only if the JournalNodes have no journal. "+
-		"If they have a journal, start them and restore again; to discard those edits, use --to %[1]d.", p.TxID, why)
+		"If they still have the journal, start them and run restore again; to discard their later edits, use --to %[1]d.", p.TxID, why)
 }
 
 func firstNodeError(q admin.Quorum, err error) error {

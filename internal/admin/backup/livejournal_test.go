@@ -70,7 +70,7 @@ func TestJournalUse_Tail(t *testing.T) {
 		{".1. .23+", false, "6 kept", "[]"},
 		{".1. .234+", false, "6 kept", "[]"},
 		{".1. .234. .+", false, "6 kept", "[]"},
-		{".1. .234+", true, "6 kept", "too little"},
+		{".1. .234+", true, "6 kept", "too few edits in common"},
 		{".1. .274+", false, "6 replaced", "differs from the backup"},
 		{".1. .2+", false, "6 replaced", "the journal ends at txid 5"},
 		{"", false, "6 replaced", ""},

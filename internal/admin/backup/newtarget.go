@@ -112,7 +112,7 @@ func checkNotRedirected(s *admin.Site, host, dir string) error {
 	u := &url.URL{Scheme: "hdfs", Host: host, Path: dir}
 	if s.Get("fs.viewfs.mounttable.path") != "" {
 		return refusef("fs.hdfs.impl is %s with fs.viewfs.mounttable.path, which is not supported: "+
-			"specify the target of the mount point, "+
+			"specify the URL that the mount point links to, "+
 			"and use --target-config with site files that have no fs.hdfs.impl", class)
 	}
 	table := u.Hostname()
@@ -134,6 +134,6 @@ func checkNotRedirected(s *admin.Site, host, dir string) error {
 	}
 	destination := strings.TrimSuffix(link, "/") + path.Join("/", rest)
 	return refusef("fs.hdfs.impl is %s, whose mount table maps %s to %s: "+
-		"specify the target of the link, or use viewfs:// instead of hdfs://",
+		"specify the mapped URL, or use viewfs:// instead of hdfs://",
 		class, u, strings.TrimSuffix(destination, "/"))
 }

@@ -80,7 +80,8 @@ func (c *catalog) resolveLatest() (storage.TxID, error) {
 	}
 	unreadableAtEnd := len(c.unreadable) > 0 && c.unreadable[len(c.unreadable)-1] >= next
 	if missingAfterLastSegment || c.tailErr != nil || unreadableAtEnd {
-		why := fmt.Sprintf("backup entries that are missing or cannot be read may have transactions after txid %d", last)
+		why := fmt.Sprintf("backup entries that are missing or cannot be read may contain transactions after txid %d, "+
+			"so the latest txid is unknown", last)
 		return 0, c.refuseLatest(why)
 	}
 	return last, nil
@@ -132,7 +133,7 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 				b.lastBefore, text, c.describeRestorable())
 		case len(b.examples) > 0:
 			warning := fmt.Sprintf("These operations have no timestamp, and are left out: %s. "+
-				"To keep some, specify a txid up to %d.", b.describe(), b.firstAfter-1)
+				"To restore some of them, use --to with a txid up to %d.", b.describe(), b.firstAfter-1)
 			return b.lastBefore, []string{warning}, nil
 		}
 		return b.lastBefore, nil, nil

@@ -56,7 +56,7 @@ func TestRestorePoints_OperationsWithoutTimestamp(t *testing.T) {
 		{".c. .c.", "refused", "between --to 1 (keeps none of them) and --to 5"},
 		{".1cccccccccccc.", "refused", "12 OP_SET_PERMISSIONS and 2 more up to txid 14"},
 		{".1. ..", "refused", "run another backup, or use --to 5"},
-		{".1c. .5.", "2 replaced", "left out: 3 OP_SET_PERMISSIONS. To keep some, specify a txid up to 5"},
+		{".1c. .5.", "2 replaced", "left out: 3 OP_SET_PERMISSIONS. To restore some of them, use --to with a txid up to 5"},
 		{".1x5.", "refused", "3 OP_UNKNOWN_200"},
 		{".1. .x. .5.", "refused", "between --to 4 (keeps none of them) and --to 5"},
 		{".x1. .5x.", "3 replaced", ""},

@@ -158,7 +158,7 @@ func (c *catalog) preferAccessError(err error) error {
 	if len(c.spans()) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w; the readable files may not reach the requested restore point: with --to TXID %s",
+	return fmt.Errorf("%w; the requested restore point may need an unreadable file, so use --to TXID: %s",
 		err, c.describeRestorable())
 }
 
@@ -200,7 +200,7 @@ func (p *Plan) warnings(c *catalog) []string {
 			"the NameNode may refuse them.")
 	}
 	for _, problem := range c.problems {
-		list = append(list, "The backup is corrupt elsewhere: "+problem)
+		list = append(list, "A part of the backup that this restore does not need is corrupt: "+problem)
 	}
 	for _, err := range c.skipped {
 		list = append(list, fmt.Sprintf("A file that this restore does not need cannot be read: %v", err))

@@ -161,10 +161,11 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	case s.transfer != nil:
 		s.problemf(imagePendingMessage)
 	case s.minImageTxID > 0 || len(s.damaged) > 0:
-		s.problemf("txid %d cannot be restored: the backup is corrupt, and needs the fsimage of the next checkpoint",
+		s.problemf("txid %d cannot be restored: the backup is corrupt; run a backup after the next checkpoint to save a new fsimage",
 			s.newestEdits().Last)
 	case err == nil:
-		s.problemf("txids %d-%d have no fsimage yet, and cannot be restored until a backup runs after the next checkpoint and roll",
+		s.problemf("txids %d-%d cannot be restored, because the backup has no fsimage for them: "+
+			"run a backup after the next checkpoint and edit log roll",
 			s.lastSegment.ContiguousFrom, s.lastSegment.Last)
 	}
 	last := s.newestEdits().Last
@@ -192,7 +193,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 const imagePendingMessage = "nothing can be restored until the fsimage is saved"
 
 var errUnconfirmedEdits = errors.New(
-	"too few JournalNodes confirm that these edits come from a single NameNode and continue the backup")
+	"too few JournalNodes confirm that these edits come from a single NameNode and follow the edits in the backup")
 
 // newestEdits returns the saved in-progress segment if it is valid, and otherwise s.lastSegment.
 func (s *saver) newestEdits() *entry {
@@ -267,7 +268,7 @@ func (s *saver) saveSegments(ctx context.Context, continues bool, progress func(
 	if s.head == nil {
 		dirs = s.findNameDirs()
 	} else if len(s.NameDirs) > 0 && !s.nameDirsHandled {
-		s.notef("--name-dir applies only to a first backup: older fsimages need a new target")
+		s.notef("--name-dir applies only to a first backup: to save older fsimages, back up to a new target")
 	}
 	s.nameDirsHandled = true
 	segments, err := s.newSegments(ctx, dirs)
@@ -428,7 +429,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 		}
 		if !follows && s.tailValid {
 			if r.First <= s.tail.Last {
-				return divergedErrorf("the JournalNodes have segment %v, but the backup has txids %v in a single segment", r, s.tail.Range)
+				return divergedErrorf("the JournalNodes' segment %v starts inside the backup's in-progress segment %v", r, s.tail.Range)
 			}
 			if err := s.appendTailAsSegment(ctx); err != nil {
 				return err
@@ -441,7 +442,8 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 		case r.First != s.lastSegment.Last+1:
 			gap = fmt.Sprintf("txids %d-%d were purged or lost before they were saved", s.lastSegment.Last+1, r.First-1)
 		case !follows || !continues:
-			gap = fmt.Sprintf("the nodes no longer have the edits needed to verify that txid %d continues the backup",
+			gap = fmt.Sprintf("cannot verify that the edits from txid %d on follow those in the backup, because the nodes no longer "+
+				"have the earlier edits",
 				r.First)
 		default:
 			e.ContiguousFrom = s.lastSegment.ContiguousFrom

@@ -55,7 +55,7 @@ func TestFirstSave(t *testing.T) {
 	w := newFixture(t)
 	w.wantSave("failed: no NameNode can be queried")
 	w.setCluster(0, "").wantSave("no finalized segment")
-	w.setCluster(7, "___ .1.").wantSave("txids 4-6 have no fsimage yet")
+	w.setCluster(7, "___ .1.").wantSave("txids 4-6 cannot be restored, because the backup has no fsimage")
 	w.setCluster(7, "___ .1. ...").wantSave("ok")
 	w.wantSpans("[7-9]")
 }

@@ -84,7 +84,7 @@ func (s restoreScript) steps() (list []Step) {
 	if !compat.SafeModeForceExit.In(compat.VersionOf(s.Release)) {
 		leave = "leave"
 	}
-	add(s.use == JournalUnknown, journalNodes, "make sure that the node has no journal", chained(s.choose(journalNodeDaemon),
+	add(s.use == JournalUnknown, journalNodes, "check that the node has no journal", chained(s.choose(journalNodeDaemon),
 		`{ test ! -e "${dirs[0]}/current/VERSION" || fail "${dirs[0]} has a journal: start the JournalNodes and restore again"; }`))
 	add(rewinds, dataNodes, "stop it", s.stop(dataNodeDaemon))
 	add(s.AutomaticFailover, controllers, "stop the ZKFC", s.controlOnly("stop", zkfcDaemon))
@@ -102,7 +102,7 @@ func (s restoreScript) steps() (list []Step) {
 		what += "; then initialize the shared edits"
 	}
 	add(true, first, what, s.install())
-	add(true, "each other NameNode", "once "+s.ID+" has started, move this NameNode's directories aside and copy the fsimage",
+	add(true, "each other NameNode", "once "+s.ID+" has started, move this NameNode's directories aside and bootstrap it as a standby",
 		s.bootstrap())
 	add(s.AutomaticFailover, controllers, "once all NameNodes have started, start the ZKFC", s.controlOnly("start", zkfcDaemon))
 	// Each NameNode is tried in turn: the image may have come from an observer, which refuses to become active.

@@ -63,7 +63,7 @@ func (c *chain) newestTail(beyond storage.TxID) (e *entry, err error) {
 		tried = last
 		err = c.read(path.Join(c.tailDir(last), entryFile), e.decode)
 		if err == nil && (!e.isTail() || e.isImage() || e.Last != last) {
-			err = errors.New("the file belongs to a different entry")
+			err = errors.New("the file is misplaced: it describes a different segment or an fsimage")
 		}
 		if err == nil {
 			return e, nil
@@ -85,7 +85,7 @@ func (c *chain) tailAfter(segment *entry) (*entry, error) {
 		e.Range, segment.Number, errOrphanedTail)
 }
 
-var errOrphanedTail = errors.New("entries are missing")
+var errOrphanedTail = errors.New("the backup's entries in between are missing")
 
 // entriesSinceListing returns the entries that another process has appended since the chain was listed.
 func (c *chain) entriesSinceListing() (entries []*entry, err error) {

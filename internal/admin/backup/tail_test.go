@@ -202,7 +202,7 @@ func TestMisplacedTail(t *testing.T) {
 	}
 	for _, move := range [][2]string{{c.tailDir(5), c.tailDir(2)}, {c.entryDir(1), c.tailDir(3)}} {
 		nodetest.Must(t, c.renameDir(move[0], move[1]))
-		if _, err := c.newestTail(0); !strings.Contains(fmt.Sprint(err), "belongs to a different entry") {
+		if _, err := c.newestTail(0); !strings.Contains(fmt.Sprint(err), "the file is misplaced") {
 			t.Errorf("%v: %v", move, err)
 		}
 	}

@@ -36,7 +36,8 @@ func (s *saver) discoverVersion(ctx context.Context, n *nameNode) error {
 	// cannot be detected.
 	clusterID, _ := n.jmxAttribute(ctx, "ClusterId")
 	if clusterID == "" && httperr.MayBeGarbled(m[4]) {
-		return fmt.Errorf("%s/jmx has no ClusterId, and the cluster ID %q may have lost non-ASCII characters", n.url, m[4])
+		return fmt.Errorf("%s/jmx has no ClusterId, and the cluster ID %q from /imagetransfer may have lost non-ASCII characters",
+			n.url, m[4])
 	}
 	n.setVersion(storage.StorageInfo{
 		LayoutVersion: int32(layout),

@@ -98,7 +98,8 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 	neededPerJournal := uint64(reserve.DefaultSize.Promises + reserve.DefaultSize.Segment + editlog.PreallocateSize)
 	switch {
 	case info.FreeBytes < uint64(max(journals, 1))*neededPerJournal:
-		full := fault.DiskFull.Errorf("only %s is free, too little for a segment and the reserved space of each journal", free)
+		full := fault.DiskFull.Errorf("only %s is free, which is not enough for a new segment and each journal's reserve file: "+
+			"free up space", free)
 		s.add(Failed, full.WithRemedy(dir+"/journal"))
 	case selfwatch.LowOnSpace(info):
 		s.addf(Warning, "only %s and %d inodes are free: free up space", free, info.FreeInodes)
@@ -194,7 +195,7 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 // user owns root, and so is probably the service's.
 func ownershipRemedy(root string) string {
 	if owner.Check(vfs.OS(), root) != nil {
-		return "run the check as the service user, to whom all files must belong: chown -R USER " + shell.Quote(root+"/")
+		return "run the check as the service user; if that user does not own all files, first run: chown -R USER " + shell.Quote(root+"/")
 	}
 	command := fmt.Sprintf("chown -R %d %s", os.Geteuid(), shell.Quote(root+"/"))
 	return "all files must belong to the service user, and be accessible to that user: run " + shell.Cite(command) + " as root"

@@ -15,7 +15,7 @@ const (
 		"use a directory on a local disk"
 	cautionFUSE    = "the FUSE program might not write synced edits to disk: use a directory on a local disk"
 	cautionFAT     = "a power failure can corrupt this file system, and it lacks the hard links that an HDFS upgrade needs: use ext4 or XFS"
-	cautionStacked = "after a failed write, the underlying file system's cache can hide that edits are missing from the disk: " +
+	cautionStacked = "after a write error, this file system can return edits from a cache although they are not on the disk: " +
 		"use ext4 or XFS"
 )
 

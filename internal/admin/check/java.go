@@ -26,7 +26,7 @@ import (
 )
 
 // remedyPassToGojn is the remedy for a JVM option or environment variable that is set only for the Java JournalNode.
-const remedyPassToGojn = "pass the same value to gojn, as Hadoop's scripts do"
+const remedyPassToGojn = "start gojn with the same value (Hadoop's start scripts do that automatically)"
 
 // compareWithJava reports each way in which gojn would behave differently from the Java JournalNode that it replaces.
 // The findings quote only directories, addresses and names from that node's settings, because any other value may be a
@@ -57,12 +57,12 @@ func (c *checker) compareWithJava(ctx context.Context, s *subject) {
 		return
 	}
 	if r.httpInfo == nil {
-		source := "its site files as they are now"
+		source := "its current site files"
 		if r.config.confDir == "" {
 			source = "gojn's site files"
 		}
 		s.addf(Warning, "the HTTP endpoints of the Java JournalNode cannot be read (%v), "+
-			"so its command line and %s are used as its configuration: make sure that the node was started with that configuration",
+			"so its command line and %s are assumed to be its configuration: make sure that the node was started with that configuration",
 			cmp.Or(r.httpErr, errNoHTTPPort), source)
 	}
 	releaseSettings := c.compareRelease(s, r.config)
@@ -380,12 +380,12 @@ func (c *checker) compareJVM(s *subject, r *runningNode) {
 			own = cmp.Or(c.Conf.System[name], "hadoop-policy.xml")
 		}
 		if theirs[name] != "" && theirs[name] != own {
-			s.addf(Warning, "the Java JournalNode has a value for -D%s that gojn would not have: %s", name, remedyPassToGojn)
+			s.addf(Warning, "the Java JournalNode was started with -D%s, which is unset or different for gojn: %s", name, remedyPassToGojn)
 		}
 	}
 	const password = "HADOOP_CREDSTORE_PASSWORD"
 	if p := r.process; p != nil && p.Environment[password] != "" && p.Environment[password] != os.Getenv(password) {
-		s.addf(Warning, "the Java JournalNode has a value for %s in its environment that gojn would not have: %s",
+		s.addf(Warning, "the Java JournalNode has the environment variable %s, which is unset or different for gojn: %s",
 			password, remedyPassToGojn)
 	}
 	if !c.settings.Security.Kerberos {

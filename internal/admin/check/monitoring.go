@@ -62,7 +62,7 @@ func (c *checker) checkJavaAgents(s *subject, options []string, served []int) (p
 			ports = append(ports, a.Port)
 			if !slices.Contains(served, a.Port) && !slices.Contains(c.Agents, option) {
 				s.addf(Warning, "the Java JournalNode serves jmx_exporter on port %d, and gojn would not: "+
-					"set gojn.jmx.exporter=%s, or start gojn with the same -javaagent, as Hadoop's scripts do",
+					"set gojn.jmx.exporter=%s, or start gojn with the same -javaagent (Hadoop's start scripts do that automatically)",
 					a.Port, argument)
 			}
 		case jvmonly.AgentOption.MatchString(option):
@@ -89,7 +89,7 @@ func (c *checker) checkJavaProperties(s *subject, r *runningNode) (ports []int) 
 		if m.Appender != c.settings.Monitoring.Appender && m.Appender != "" {
 			s.addf(Warning, "the Java JournalNode logs to the appender %s, and gojn would not: "+
 				"if something reads that log, start gojn with the same -Dhadoop.root.logger, "+
-				"-Dhadoop.log.dir and -Dhadoop.log.file, as Hadoop's scripts do", m.Appender)
+				"-Dhadoop.log.dir and -Dhadoop.log.file (Hadoop's start scripts do that automatically)", m.Appender)
 		}
 	}
 	if m.UsePropertiesFiles {

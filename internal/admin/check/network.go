@@ -58,7 +58,7 @@ func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.
 	if err := listen.Unreachable(ctx, ports, names, net.DefaultResolver); err != nil {
 		s.addf(Failed, "%v", err)
 	}
-	s.okf("the node is %s, and can listen on %s", strings.Join(names, ", "), strings.Join(listens, ", "))
+	s.okf("this node is configured as %s, and can listen on %s", strings.Join(names, ", "), strings.Join(listens, ", "))
 }
 
 // checkCertificates performs a TLS handshake between the node's client and server configurations. This shows whether a
@@ -215,7 +215,7 @@ func (c *checker) checkPeer(
 			err = f
 		}
 		if err != nil {
-			s.unexaminedf("could not examine whether the peer receives edits (%v): "+
+			s.unexaminedf("cannot determine whether the peer receives edits (%v): "+
 				"before you stop this node, run journalnode safe-to-restart --wait --roll as an HDFS superuser", err)
 			return true
 		}

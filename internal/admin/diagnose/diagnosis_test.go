@@ -23,7 +23,7 @@ func TestJudge(t *testing.T) {
 		problem  string
 	}{
 		{func(n *admin.Node) { n.Last = 14 }, 2, "is behind, at txid 14 of 15"},
-		{func(n *admin.Node) { n.Writing = admin.WritingUnknown }, 2, "has written nothing"},
+		{func(n *admin.Node) { n.Writing = admin.WritingUnknown }, 2, "has written no edits"},
 		{func(n *admin.Node) { n.Writer, n.Last = 1, 99 }, 2, "an earlier NameNode"},
 		{func(n *admin.Node) { n.Promised = 3 }, 2, "refuses the NameNode of epoch 2"},
 		{func(n *admin.Node) { n.Error = "/jmx hangs" }, 2, "/jmx hangs"},

@@ -28,7 +28,7 @@ func findStraySegment(d Diagnosis) []Finding {
 		return nil
 	}
 	f := Finding{Overlap: *node.Overlap, Nodes: d.NodesAt(node.Address)}
-	return f.describe("on %s, %s. Most nodes have continued without the second file", node.Address, node.Overlap)
+	return f.describe("on %s, %s. The edit log on most nodes does not include %s", node.Address, node.Overlap, node.Overlap.Newer)
 }
 
 // findOverlap finds two segments that share txids. The edit log continues with the newer one, so the finding lists the nodes that have
@@ -89,7 +89,8 @@ func (d Diagnosis) loss(standbys ...admin.NameNode) quorum.Loss {
 }
 
 func describeLoss(l quorum.Loss) string {
-	const warning = "Do not start a NameNode: these nodes are a majority, so it could become active with acknowledged edits missing"
+	const warning = "Do not start a NameNode: these nodes are a majority, so the NameNode could become active with acknowledged edits " +
+		"missing"
 	nodes := joinNames(l.Nodes)
 	holders := "no reachable node has them"
 	if len(l.Holders) > 0 {
@@ -97,10 +98,11 @@ func describeLoss(l quorum.Loss) string {
 	}
 	switch {
 	case l.Overwritten:
-		return fmt.Sprintf("the edit logs have diverged: txids up to %d were committed and %s, but a later NameNode is at txid %d on %s",
+		return fmt.Sprintf("the edit logs have diverged: txids up to %d were committed and %s, but a later NameNode's edit log ends at "+
+			"txid %d on %s",
 			l.Committed, holders, l.Last, nodes)
 	case l.Last >= l.Committed:
-		return fmt.Sprintf("%s have lost a promised epoch, as if they were reverted to a snapshot. %s", nodes, warning)
+		return fmt.Sprintf("%s have an outdated last-promised-epoch, as if they were reverted to a snapshot. %s", nodes, warning)
 	case l.Forgot:
 		return fmt.Sprintf("%s were reverted, perhaps to a snapshot: they lack the committed txids %d-%d; %s. %s",
 			nodes, l.Last+1, l.Committed, holders, warning)
@@ -154,7 +156,7 @@ func findHole(d Diagnosis) []Finding {
 	active := d.NameNodesIn(admin.NameNodeActive)
 	switch {
 	case len(active) == 0:
-		text += ", but a NameNode with a later fsimage can start"
+		text += ", but a NameNode whose fsimage includes those txids can start"
 	case active[0].CheckpointTxID < last.Last:
 		text += saveNamespaceWarning
 	}

@@ -25,11 +25,11 @@ func findFormat(d Diagnosis) []Finding {
 		return f.describe("the journal was reformatted on only some nodes: %s", joinNames(plan.Left))
 	case len(plan.Left) > 0:
 		verb := english.PluralWord(len(plan.Left), "is", "are")
-		return f.describe("the format is undone on %s; %s %s still to be restored", joinNames(plan.Done), joinNames(plan.Left), verb)
+		return f.describe("the format has been undone on %s, but %s %s not restored yet", joinNames(plan.Done), joinNames(plan.Left), verb)
 	case d.Replaced == nil, d.formatWasAccepted():
 		return nil
 	case plan.Copy != "":
-		return f.describe("the journal was formatted more than once: the saved copy that you most likely want to restore is %s, and "+
+		return f.describe("the journal was formatted more than once: you most likely want to restore the saved copy %s; "+
 			"'journalnode undo-format --dry-run' lists the other copies", plan.Copy)
 	}
 	return f.describe("%s", d.Replaced)

@@ -91,7 +91,7 @@ func describeState(n admin.NameNode) string {
 		text += fmt.Sprintf(" at txid %d", n.LastTxID)
 	}
 	if n.State == admin.NameNodeStandby && !n.HasReported() { // Hadoop 2.7 reports no metrics while a download hangs.
-		text += fmt.Sprintf(", but whether it reads the edit log is not known (%s)", n.Error)
+		text += fmt.Sprintf(", but it is not known whether it is tailing edits (%s)", n.Error)
 	}
 	return text
 }
@@ -112,7 +112,7 @@ func (d Diagnosis) checkpointNote(now time.Time) string {
 	}
 	var parts []string
 	if d.OldestTxID > 0 {
-		parts = append(parts, fmt.Sprintf("the edits begin at txid %d", d.OldestTxID))
+		parts = append(parts, fmt.Sprintf("the oldest retained edit is txid %d", d.OldestTxID))
 	}
 	if !checkpoint.IsZero() {
 		parts = append(parts, "last checkpoint "+ago(checkpoint, now))
@@ -137,8 +137,8 @@ func (d Diagnosis) rollbackNote(now time.Time) string {
 	if passed && now.Sub(latest.Written) >= 7*24*time.Hour {
 		return ""
 	}
-	return fmt.Sprintf("a rollback has discarded txids %s, the last of them written %s; every NameNode except the one that rolled back "+
-		"must have been bootstrapped since", latest.Range, ago(latest.Written, now))
+	return fmt.Sprintf("a rollback has discarded txids %s (last written %s); make sure that every NameNode except the one that ran the "+
+		"rollback has been bootstrapped since then", latest.Range, ago(latest.Written, now))
 }
 
 // versionNotes names each node whose VERSION is not fully known, and the first two nodes that differ in a field that an upgrade changes.

@@ -71,7 +71,8 @@ func (d Diagnosis) lostOwnMajority(stopping, staying []Node) string {
 			after = max(before-1, n.OwnList.OthersUp)
 		}
 		if before >= ownMajority(n) && after < ownMajority(n) {
-			return fmt.Sprintf("%s: it could use only %d of the nodes in its list, and needs %d", describeList(n), after, ownMajority(n))
+			return fmt.Sprintf("%s: during the restart it could use only %d of the nodes in its list, and needs %d",
+				describeList(n), after, ownMajority(n))
 		}
 	}
 	return ""

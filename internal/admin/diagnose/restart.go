@@ -69,7 +69,7 @@ func (d Diagnosis) CheckRestart(stops func(Node) bool) Restart {
 		if !n.Dependable {
 			problem := n.Problems[0]
 			if n.outBySegments {
-				problem = "its segments show that it receives no edits; " + problem
+				problem = "its list of segments shows that it is not receiving edits; " + problem
 			}
 			problems = append(problems, n.Address+": "+problem)
 			r.Faults[n.Address] = n.WorstFault()
@@ -87,7 +87,7 @@ func (d Diagnosis) CheckRestart(stops func(Node) bool) Restart {
 	switch {
 	case d.Idle && d.Count(func(n Node) bool { return n.InQuorum && n.Formatted }) == 0: // There is no quorum to protect or wait for.
 		r.Safe = true
-		r.Reason = "no NameNode is writing, and no node is ready for a NameNode"
+		r.Reason = "no NameNode is writing, and no node is ready to accept edits, so there is no quorum to lose"
 	case keepsQuorum && len(onlyCopies) > 0:
 		r.Reason = "a NameNode could not start or become active unless it has already read txids " + admin.FormatRanges(onlyCopies) +
 			": no other node has them"
@@ -102,9 +102,9 @@ func (d Diagnosis) CheckRestart(stops func(Node) bool) Restart {
 		r.Reason = "no NameNode is writing"
 	case keepsQuorum:
 		r.Safe = true
-		r.Reason = "the active NameNode keeps " + count
+		r.Reason = "the active NameNode would still have " + count
 	case remaining >= d.Majority:
-		r.Reason = "no node was specified, so all nodes must be in the quorum"
+		r.Reason = "no node was specified, so a restart counts as safe only if all nodes are in the quorum"
 	case !d.HasWriter():
 		r.Reason = "no NameNode could become active: it could use only " + count
 	default:

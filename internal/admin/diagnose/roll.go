@@ -25,7 +25,7 @@ func (d Diagnosis) CheckRoll() error {
 	// in its own list does not count, because nothing shows that the node receives edits.
 	for _, n := range admin.InState(d.WithOtherLists(), admin.NameNodeActive) {
 		if d.Dependable() < ownMajority(n) {
-			return fmt.Errorf("%s: it needs %d of the nodes in its list for a roll, and only %d are known to receive its edits",
+			return fmt.Errorf("%s: a roll needs %d of the JournalNodes in that list, but only %d are known to receive the NameNode's edits",
 				describeList(n), ownMajority(n), d.Dependable())
 		}
 	}

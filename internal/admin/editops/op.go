@@ -61,12 +61,12 @@ const (
 func (o *Op) Decode(layout int32, opcode byte, body []byte) error {
 	d := decoder{Op: Op{opcode: opcode, length: len(body), fields: o.fields[:0]}, layout: layout, rest: body}
 	if layout > storagePolicyLayout {
-		d.fail("layout version %d is older than Hadoop 2.6", layout)
+		d.fail("layout version %d is from before Hadoop 2.6, and is not supported", layout)
 	} else {
 		d.operation()
 	}
 	if len(d.rest) > 0 {
-		d.fail("%d unexpected bytes follow the last field of layout version %d", len(d.rest), layout)
+		d.fail("%d unexpected bytes follow the operation's last field (layout version %d)", len(d.rest), layout)
 	}
 	if d.err != nil {
 		d.path = nil

@@ -283,8 +283,8 @@ func (c *cursor) layout(fallback int32) (int32, error) {
 		return layout, nil
 	}
 	if fallback == 0 {
-		return 0, fmt.Errorf("the header of %s is corrupt; specify its layout version with --layout, "+
-			"as \"edits ls\" shows it for the segments next to it", c.segment.Name)
+		return 0, fmt.Errorf("the header of %s is corrupt; specify its layout version with --layout (\"edits ls\" shows the version of "+
+			"the neighboring segments)", c.segment.Name)
 	}
 	return fallback, nil
 }

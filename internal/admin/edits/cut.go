@@ -60,7 +60,7 @@ func Cut(ctx context.Context, s Selection, output string) (CutResult, error) {
 	named, isSegmentName := storage.ParseSegmentName(name)
 	nameMatches := named.First == p.First && (named.InProgress || named.Last == p.Last)
 	if isSegmentName && !nameMatches {
-		return CutResult{}, refusef("the output file name %s does not match the transactions %s", name, p.Range)
+		return CutResult{}, refusef("the output file name %s does not match the selected txids %s", name, p.Range)
 	}
 	p.File = filepath.Join(dir, cmp.Or(name, p.Segment().Name))
 	if err := cmp.Or(tmp.Sync(), ctx.Err()); err != nil {
@@ -105,7 +105,7 @@ func copyRange(ctx context.Context, w io.Writer, s Selection) (p CutResult, err 
 		return p, c.err
 	case !c.OK:
 		first := max(0, slices.IndexFunc(c.Problems, func(p Problem) bool { return !p.Harmless }))
-		return p, refusef("%s; \"edits verify\" shows the ranges that --from and --to can save", c.Problems[first])
+		return p, refusef("%s; \"edits verify\" shows the intact ranges, which you can select with --from and --to", c.Problems[first])
 	case header == 0:
 		return p, refusef("%s has none of the requested transactions", s.Place)
 	case missesStart || missesEnd:

@@ -41,7 +41,7 @@ func Dump(ctx context.Context, w io.Writer, s Selection, format editops.Format) 
 		return c.Findings, err
 	}
 	if c.lastLayout == 0 {
-		return c.Findings, errors.New("no segment with a header was read, and XML needs a layout version")
+		return c.Findings, errors.New("cannot write XML: the layout version is not known, because no segment header was read")
 	}
 	d.startXML(c.lastLayout)
 	_, _ = d.out.WriteString(editops.XMLEnd) // Flush returns the error

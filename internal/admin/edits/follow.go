@@ -134,14 +134,14 @@ func (f *follower) checkHistory(ctx context.Context) error {
 			overlaps := s.First <= o.Last && s.Last >= o.First
 			continues := s.First == o.First && s.Last >= o.Last
 			if overlaps && !continues && s.Last <= f.lastPoll.Committed() {
-				return fmt.Errorf("%w: txids %d-%d were in one segment, but the nodes now have segment %s",
+				return fmt.Errorf("%w: the in-progress segment %d-%d that was read earlier conflicts with the nodes' segment %s",
 					admin.ErrOtherHistory, o.First, o.Last, s)
 			}
 		}
 	}
 	for _, s := range f.lastPoll.Segments() {
 		if s.First <= f.lastFinalized && f.lastFinalized < s.Last && s.Last <= f.lastPoll.Committed() {
-			return fmt.Errorf("%w: a segment ended with txid %d, but the nodes now have segment %s",
+			return fmt.Errorf("%w: a segment that was read earlier ended at txid %d, which is now in the middle of the nodes' segment %s",
 				admin.ErrOtherHistory, f.lastFinalized, s)
 		}
 	}

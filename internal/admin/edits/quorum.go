@@ -213,7 +213,8 @@ func (r *quorumReader) open(ctx context.Context, s storage.Segment) (*segmentFil
 		failure := fmt.Sprintf("%s: %v", n.Address, err)
 		failures = append(failures, failure)
 		if _, bad := errors.AsType[*storage.BadCopyError](err); bad {
-			notes = append(notes, Problem{Harmless: true, Reason: "another node's copy is used because of a corrupt copy on " + failure})
+			notes = append(notes, Problem{Harmless: true, Reason: "this segment was read from another node, " +
+				"because it is corrupt on " + failure})
 		}
 	}
 	return nil, fmt.Errorf("%w: %s", errUnreadable, cmp.Or(strings.Join(failures, "; "), "no node has the segment any more"))

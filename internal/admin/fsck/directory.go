@@ -301,7 +301,7 @@ func (d *directory) fullReport(v *clusterView) Report {
 	case len(holders) == 0:
 		r.addf(d.root, Lost, lacks, "these edits are committed, but no reachable node has them").Next = adviceLastEditsLost
 	default:
-		f := r.addf(d.root, Lost, lacks, "they are committed, but among the reachable nodes these edits are only on %s",
+		f := r.addf(d.root, Lost, lacks, "they are committed, but missing on this node, and were found only on %s",
 			joinWithAnd(holders))
 		f.Next = "do not start a NameNode; start the nodes that are down; then " + repairAdvice("", d.root)
 	}

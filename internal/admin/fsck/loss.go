@@ -86,7 +86,7 @@ func checkVotes(r *Report, q admin.Quorum) {
 	for _, n := range q.Nodes {
 		if abstains(n) {
 			f := r.addf(n.Address, State, storage.Range{},
-				"the node is marked as wiped and takes no part in failovers, and the remaining nodes are too few for a majority")
+				"the node takes no part in failovers because it may have lost data, and the remaining nodes are too few for a majority")
 			f.Next = adviceRunStatus
 		}
 	}

@@ -92,7 +92,8 @@ func (p *plan) build(ctx context.Context) {
 	p.planCommitted(decision)
 	// Remove the oldest conflicting segment last, so that the conflict is still detected after an interruption.
 	for _, s := range slices.Backward(wrong) {
-		p.addf(func(m *offline.Dir) error { return m.RemoveSegment(s) }, "GIVE UP %s", s.Name)
+		p.addf(func(m *offline.Dir) error { return m.RemoveSegment(s) },
+			"GIVE UP %s: remove this segment, which has diverged from the chosen edit log", s.Name)
 	}
 	p.planSegments(decision.Vote.DependsOnRepair())
 	if !decision.Vote.DependsOnRepair() {
@@ -162,7 +163,8 @@ func (p *plan) planCommitted(decision quorum.RepairPlan) {
 	case decision.GivenUp == storage.Range{}:
 		p.addf(set, "set committed-txid to %d, the last txid before the newest segment", decision.Committed)
 	default:
-		p.addf(set, "GIVE UP txids %s, which no source has: set committed-txid to %d", decision.GivenUp, decision.Committed)
+		p.addf(set, "GIVE UP txids %s, which no reachable node or --from path has: set committed-txid to %d",
+			decision.GivenUp, decision.Committed)
 	}
 	p.dir.Committed = decision.Committed
 }
@@ -207,7 +209,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		restoreVote := func(m *offline.Dir) error {
 			if !p.canRestoreVote() {
 				p.refusef(storage.Range{}, "fix the cause, and run the command again",
-					"this node takes no part in failovers while it lacks a segment")
+					"this node takes no part in failovers until its missing segments are restored")
 				return nil
 			}
 			p.next = []string{checkAgain}

@@ -308,7 +308,7 @@ func TestPlan_Finalized(t *testing.T) {
 
 		"pieces of two":       {own: "1-5", others: "6-10!7, 6-10!9", acceptLoss: true, want: "1-5 6-10"},
 		"damaged everywhere":  {own: "1-5 6-10!7", others: "6-10!7, 6-10!7", saysNot: "refused"},
-		"only a damaged copy": {own: "1-5", others: "6-10!7, 6-10!7", says: "no source has an intact copy"},
+		"only a damaged copy": {own: "1-5", others: "6-10!7, 6-10!7", says: "no reachable node or --from path has an intact copy"},
 		"which is accepted":   {own: "1-5", others: "6-10!7, 6-10!7", acceptLoss: true, want: "1-5 6-10!7"},
 		"no copy is sent":     {own: "1-5", others: "6-10?, 6-10?", acceptLoss: true, says: "refused: b: "},
 		"other edits here":    {own: "1-5 6-10!7~9", others: "6-10, 6-10", says: "conflicts with"},
@@ -318,7 +318,7 @@ func TestPlan_Finalized(t *testing.T) {
 		"a NameNode's, before a node's open one": {own: "1-5", others: "1-5 11+11, 1-5 11+11", from: "6-10", want: "1-5 6-10"},
 		"a NameNode's, and no other":             {own: "c=5", others: ",", from: "1-5.", want: "wiped 1-5. c=5"},
 		"a NameNode's older ones":                {own: "6-10", others: "6-10, 6-10", from: "3-5, picked 1-2", want: "1-2 6-10"},
-		"a NameNode's that overlaps":             {own: "6-10", others: "6-10, 6-10", from: "1-6", says: "is not used"},
+		"a NameNode's that overlaps":             {own: "6-10", others: "6-10, 6-10", from: "1-6", says: "is not copied"},
 		"a NameNode's before one that is short":  {own: "1-5 11+15", others: "1-5, 1-5", from: "6-10 11-12", want: "1-5 6-10 11+15"},
 	})
 }
@@ -337,7 +337,7 @@ func TestPlan_ReplacesShortSegment(t *testing.T) {
 		"a gap would stay":       {own: "1-5 6-8 11+15", others: "1-5, 1-5", from: "6-9", says: "file overlaps"},
 		"no segment follows":     {own: "1-5 6-9", others: "1-5, 1-5", from: "6-10.", says: "file overlaps"},
 		"a segment is between":   {own: short, others: short + "," + short, from: "6-10 10-10", want: short + " 10-10", says: "file overlaps"},
-		"a damaged one":          {own: short, others: short + "," + short, from: "6-10!7", acceptLoss: true, says: "no source has an intact copy"},
+		"a damaged one":          {own: short, others: short + "," + short, from: "6-10!7", acceptLoss: true, says: "no reachable node or --from path has an intact copy"},
 		"other edits":            {own: short, others: "1-5, 1-5", from: "6-10~8", acceptLoss: true, says: "cannot replace the shorter"},
 		"than those of a node":   {own: "1-5 11+15", others: short + ", 1-5", from: "6-10~8", says: "cannot replace the shorter"},
 		"which are not sent":     {own: "1-5 11+15", others: "1-5 6-9?, 1-5", from: "6-10", says: "refused: b: "},
@@ -376,7 +376,7 @@ func TestPlan_Tail(t *testing.T) {
 		"only a NameNode has it":    {own: noWriter + "1-5", others: "wiped, wiped", from: "6+10", acceptLoss: true, want: "back 1-5 6-10"},
 		"after an older open one":   {own: noWriter + "1-5 6+14", others: "6-10 11+12, wiped", want: "back 1-5 6-10 11-12"},
 		"one that is not committed": {own: noWriter + "1-5", others: "wiped 1-5 6-10, 1-5", want: "back 1-5 6-10"},
-		"it lacks a segment":        {own: noWriter + "1-5 11+12", others: "6-10?, wiped", want: "wiped 1-5 11+12", says: "while it lacks a segment"},
+		"it lacks a segment":        {own: noWriter + "1-5 11+12", others: "6-10?, wiped", want: "wiped 1-5 11+12", says: "its missing segments are restored"},
 		"it has a damaged one":      {own: noWriter + "1-5 6-10!7~9", others: "wiped, wiped", from: "6-10", want: "back 1-5 6-10!7~9"},
 	})
 }
@@ -420,7 +420,7 @@ func TestPlan_Version(t *testing.T) {
 		"nobody answers":              {own: lost, others: "down, down", says: "no other node responds"},
 		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "VERSION file for this journal: b: "},
 		"the others disagree":         {own: lost, others: "ns=5, 1-5", says: "the other nodes have different namespaces"},
-		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "segments have no operation in common"},
+		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "none of its finalized edits is also on"},
 		"other edits":                 {own: lost, others: "1-5~2, 1-5~2", says: "conflicts with"},
 	})
 }

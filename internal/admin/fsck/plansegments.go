@@ -57,7 +57,7 @@ func (p *plan) findAvailable(ctx context.Context) {
 			return short
 		})
 		if why := checkAdoptable(ctx, from[r][0], remaining, p.committed()); why != nil {
-			p.rejected.addf(from[r][0].String(), Refused, r, "%s is not used: %v", from[r][0].segment.Name, why)
+			p.rejected.addf(from[r][0].String(), Refused, r, "%s is not copied to this node: %v", from[r][0].segment.Name, why)
 			continue
 		}
 		p.available[r] = from[r]
@@ -150,7 +150,8 @@ func (p *plan) planSegments(all bool) {
 	}
 	for _, s := range d.Segments {
 		if s.InProgress && d.FinalizedAt(s.First) && slices.Contains(d.damaged, s) {
-			p.addf(func(m *offline.Dir) error { return m.RemoveSegment(s) }, "remove %s: the segment is finalized", s.Name)
+			p.addf(func(m *offline.Dir) error { return m.RemoveSegment(s) },
+				"remove the corrupt %s: this node has a finalized copy of the segment", s.Name)
 		}
 	}
 }
@@ -181,7 +182,7 @@ func (p *plan) fetch(ctx context.Context, m *offline.Dir, r storage.Range, local
 			"%v", mismatch)
 	case c.conflict != nil:
 		p.refusef(r, "compare the copies with "+quotedCommand("edits diff NODE", p.dir.root)+
-			"; if the corrupt file is wrong, --accept-loss replaces it",
+			"; if the other copy has the right edits, add --accept-loss to replace this node's corrupt file",
 			"%v", c.conflict)
 	case write == nil && len(local) > 0:
 		return nil
@@ -190,7 +191,8 @@ func (p *plan) fetch(ctx context.Context, m *offline.Dir, r storage.Range, local
 	case len(all) == 0:
 		p.refusef(r, "fix the cause, and run the command again", "%v", errors.Join(errs...))
 	case write == nil:
-		p.refusef(r, "add --from with a NameNode's directory; with --accept-loss a corrupt copy is used", "no source has an intact copy")
+		p.refusef(r, "add --from with a NameNode's directory, or add --accept-loss to use a corrupt copy",
+			"no reachable node or --from path has an intact copy")
 	case len(local) > 0:
 		return p.install(m, local[0].segment, write)
 	default:
@@ -306,8 +308,9 @@ func (p *plan) planTailRepair() {
 		p.addf(func(m *offline.Dir) error { return m.Install(open, write) },
 			"repair the corrupt regions of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
-		p.refusef(storage.Range{}, "start all nodes and a NameNode, which truncates a partly written batch. If that does not help, see "+
-			string(remedy.LastEdits), "%s has corrupt edits that no other copy can replace", open.Name)
+		p.refusef(storage.Range{},
+			"start all nodes and a NameNode, whose recovery removes a partly written batch of edits. If that does not help, see "+
+				string(remedy.LastEdits), "%s has corrupt edits that no other copy can replace", open.Name)
 	}
 }
 
@@ -317,7 +320,8 @@ func (p *plan) planFinalizeTail(decision quorum.RepairPlan) {
 	first := p.facts.Tail.First
 	if decision.End < first {
 		if open, damaged := p.corruptOpenSegment(); damaged && open.First == first {
-			p.addf(func(m *offline.Dir) error { return m.RemoveSegment(open) }, "GIVE UP %s, in which nothing can be read", open.Name)
+			p.addf(func(m *offline.Dir) error { return m.RemoveSegment(open) },
+				"GIVE UP %s: remove this segment, which has no readable transactions", open.Name)
 		}
 		return
 	}

@@ -36,7 +36,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	}
 	_, sharedHistory, err := compareSources(ctx, p.localSource(), witnesses...)
 	if err == nil && !sharedHistory {
-		err = errors.New("its finalized segments have no operation in common with another node or a --from path")
+		err = errors.New("none of its finalized edits is also on another node or in a --from path")
 	}
 	switch {
 	case err == nil:

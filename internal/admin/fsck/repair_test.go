@@ -167,7 +167,7 @@ func TestRepair_FromNameNode(t *testing.T) {
 	} {
 		root := newJournal(t, map[string]string{segmentOpen: remove, "committed-txid": "\x00\x00\x00\x00\x00\x00\x00" + c.committed})
 		r, err := newRepair(t, newJournal(t, map[string]string{segmentOpen: remove, c.name: c.content})).Directory(t.Context(), root)
-		if err != nil || isAbsent(vfs.OS(), root+"/current/"+c.name) == c.taken || !c.taken && !strings.Contains(fmt.Sprint(r), c.name+" is not used") {
+		if err != nil || isAbsent(vfs.OS(), root+"/current/"+c.name) == c.taken || !c.taken && !strings.Contains(fmt.Sprint(r), c.name+" is not copied") {
 			t.Errorf("%s, committed %d: %v %+v", c.name, c.committed[0], err, r)
 		}
 	}

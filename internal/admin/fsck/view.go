@@ -55,7 +55,7 @@ func (v *clusterView) poll(ctx context.Context, d *directory, stopped bool) erro
 	}
 	i := slices.IndexFunc(c.Journals, func(j peers.Journal) bool { return j.ID == jid })
 	if i < 0 {
-		return fmt.Errorf("dfs.namenode.shared.edits.dir names no nodes of journal %s", jid)
+		return fmt.Errorf("dfs.namenode.shared.edits.dir lists no JournalNodes for journal %s", jid)
 	}
 	v.journal = c.Journals[i]
 	first, err := c.PollForReading(ctx, v.journal)

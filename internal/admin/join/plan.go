@@ -108,7 +108,7 @@ func (p *Plan) decide(ctx context.Context) error {
 		return errors.New("this is a Java JournalNode, which would take part in failovers before it has the latest edits: " +
 			"run gojn here until the node has joined the quorum")
 	case p.Format && p.self.Reachable && (dirExists || p.self.Formatted):
-		return fmt.Errorf("the running node has the emptied directory %s open: first %s", p.Dir, fault.StopSafely)
+		return fmt.Errorf("%s was emptied while the node was running: first %s", p.Dir, fault.StopSafely)
 	}
 	local := admin.Node{Segments: admin.Finalized(here.Segments)}
 	committed := p.quorum.Committed()
@@ -141,7 +141,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 		if unknown != nil {
 			return unknown
 		}
-		return errors.New("no NameNode has written to any other node: their disks may not be mounted. " +
+		return errors.New("no other node has a record of an active NameNode: their disks may not be mounted. " +
 			"In a new cluster run 'hdfs namenode -initializeSharedEdits' as the NameNode's user")
 	}
 	if a, b, found := admin.Overlap(q.Segments()); found {

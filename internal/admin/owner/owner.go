@@ -136,7 +136,8 @@ func RootWarning(editsDir string, journalDirs ...string) string {
 	if len(dirs) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("root owns %s, which a node that runs as another user cannot use. If the disk is mounted and the node runs as %s, "+
+	return fmt.Sprintf("root owns %s, so a JournalNode that runs as another user cannot write there. "+
+		"If the disk is mounted and the node runs as %s, "+
 		"run %s as root", strings.Join(dirs, " and "), user, shell.Cite(strings.Join(commands, " && ")))
 }
 

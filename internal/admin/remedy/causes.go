@@ -46,7 +46,8 @@ func Advise(d diagnose.Diagnosis, facts Facts) Advice {
 		}
 	}
 	if advice.isEmpty() && !d.OK() {
-		advice = ask(RestartNameNode, "No step is known to be safe. Which NameNode should be active, and what does its log report?")
+		advice = ask(RestartNameNode,
+			"This command cannot suggest a safe next step. Which NameNode should be active, and what does its log report?")
 	}
 	if q := advice.Question; q != nil {
 		if names := a.otherWorkingJournals(); len(names) > 0 {
@@ -63,7 +64,8 @@ func Advise(d diagnose.Diagnosis, facts Facts) Advice {
 // which stop a node. The two journals' steps cannot be combined: each list was checked against the present state, which
 // the other list would change.
 func Postponed(journal, first string) Advice {
-	return run("", Step{Command: "journalnode status --journal " + shell.Quote(journal), Note: "run this after the steps for " + first})
+	return run("",
+		Step{Command: "journalnode status --journal " + shell.Quote(journal), Note: "run this after the steps for journal " + first})
 }
 
 var showNodeList = Step{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir"}
@@ -76,7 +78,7 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 		return a.forFormat(f.Undo)
 	case diagnose.ForeignNameNode:
 		return run(a.hostOf(f.NameNode), showNodeList).thenAsk(OtherCluster,
-			"Is NameNode %s meant to use this journal, and is the NameNode's namespace or the journal's the right one? "+
+			"Is NameNode %s meant to use this journal? If so, which has the right namespace, the NameNode or the journal? "+
 				"Do not format anything.",
 			f.NameNode.Name())
 	case diagnose.NamespaceConflict:
@@ -156,7 +158,7 @@ func (a adviser) forFormat(plan quorum.LikelyUndo) Advice {
 		return ask(Reinitialize, "Too few nodes have a copy of the old journal to undo the format. "+
 			"Was the format a mistake, and which NameNode has all edits?")
 	case plan.DiscardsEdits:
-		return ask(Format, "Was the format a mistake, and may all changes since the format be lost?")
+		return ask(Format, "Was the format a mistake, and can you afford to lose all changes since the format?")
 	case len(plan.Left) == 0:
 		return ask(Format, "Was the format a mistake?")
 	case !plan.MajorityRestored && slices.ContainsFunc(a.NameNodes, admin.NameNode.IsRunning):
@@ -187,7 +189,7 @@ func (a adviser) forOverlap(f diagnose.Finding) Advice {
 	dump := func(dir string) fault.Remedy {
 		return fault.Remedy{Command: fmt.Sprintf("journalnode edits dump --from %d %s", overwritten.First, inCurrent(dir, f.Overlap.Older))}
 	}
-	return a.onNodes(f.Nodes[:1], dump).thenAsk(Overlap, "The first file is on %s. May its txids %s be discarded?",
+	return a.onNodes(f.Nodes[:1], dump).thenAsk(Overlap, "The older of the overlapping segments is on %s. May its txids %s be discarded?",
 		nodeNames(f.Nodes), overwritten)
 }
 

@@ -130,7 +130,7 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 	}
 	if a.RollingUpgrade != quorum.No {
 		return ask(Bootstrap, "NameNode %s needs a new fsimage, but a rolling upgrade may be in progress. "+
-			"Can you afford to lose its rollback fsimage?", target.Name())
+			"A bootstrap would delete its rollback fsimage: can you afford that?", target.Name())
 	}
 	return run(a.hostOf(target),
 		Step{Command: "ls OWN_DIR/current/VERSION",
@@ -158,7 +158,8 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	})
 	if unaware >= a.Majority {
 		return ask(HighPromise,
-			"A failover may not bring %s back into the quorum, because the other nodes do not report its promised epoch to NameNodes. "+
+			"A failover may not bring %s back into the quorum, because the other nodes do not report its higher promised epoch to "+
+				"NameNodes. "+
 				"When can you afford HDFS downtime?",
 			node.Address)
 	}
@@ -172,7 +173,7 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back into the quorum, "+
 			"and the NameNodes are not known to be ready for a failover. When can you afford a failover or a restart?", node.Address)
 	}
-	note := "a roll does not help"
+	note := "a failover brings the node back into the quorum, but a roll does not"
 	if active.AutomaticFailover {
 		note += ". First start the ZKFCs, if you have stopped them"
 	}
@@ -198,7 +199,8 @@ func (a adviser) activate() Advice {
 			"Were those edits dropped on purpose, and which NameNode was active last?", a.ReplacedUpTo())
 	case len(standbys) > 0 && standbys[0].AutomaticFailover:
 		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + zkfcUnit,
-			Note: "if the ZKFC is already running, check its log and ZooKeeper. Start the other ZKFCs when status exits with 0"})
+			Note: "if the ZKFC is already running, check its log and ZooKeeper. Start the other ZKFCs when 'journalnode status' exits " +
+				"with 0"})
 	case len(standbys) > 0:
 		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
 	case len(starting) > 0:

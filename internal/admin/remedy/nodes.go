@@ -55,7 +55,7 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 	if n.Forbidden {
 		return ask(StatusCommand,
 			"%s may be healthy, but denies this user or host access to its HTTP port. "+
-				"Can you run status as a user and on a host that the node allows?", n.Address)
+				"Can you run 'journalnode status' as a user and on a host that the node allows?", n.Address)
 	}
 	worst := n.WorstFault()
 	affected := a.nodesWithWorstFault(worst.Kind)
@@ -114,7 +114,7 @@ func (a adviser) nodesWithWorstFault(kind fault.Kind) []diagnose.Node {
 func (a adviser) startNode(dir string) fault.Remedy {
 	r := fault.Fault{Kind: fault.NotRunning}.Remedy(dir)
 	if a.Count(func(n diagnose.Node) bool { return n.Kind == admin.Java }) > 0 {
-		r.Note += ". If a repair has left the node stopped, switch it to gojn first"
+		r.Note += ". If this is a Java JournalNode that a repair left stopped, switch it to gojn first"
 	}
 	return r
 }
@@ -176,7 +176,8 @@ func (a adviser) forWipedMajority() Advice {
 	}
 	acceptLoss := ""
 	if a.VoteRemedyFor(best) == quorum.FindEdits { // allow-vote refuses without --accept-loss.
-		acceptLoss = " No node that takes part in failovers has any edits: do you accept the loss of later edits that no NameNode has?"
+		acceptLoss = " The nodes that do take part in failovers are empty: do you accept the loss of any later edits that are in no " +
+			"NameNode's directory?"
 	}
 	return ask(LostDisks, "No NameNode can become active until %s is allowed to vote (take part in failovers). "+
 		"The nodes' edit logs end at txid %d, and later edits may have "+

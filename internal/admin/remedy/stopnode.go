@@ -43,7 +43,7 @@ func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 	spare := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool { return len(a.checkStop(n).neededBy) > 0 })
 	if len(spare) > 0 {
 		// A repair queries the other nodes, so stop only one node at a time, even if there is no writer.
-		steps := a.groupByHosts(spare, ", in turn", func(n diagnose.Node) []Step { return a.stopAndApply(n, remedy) })
+		steps := a.groupByHosts(spare, ", one at a time", func(n diagnose.Node) []Step { return a.stopAndApply(n, remedy) })
 		return Advice{Next: steps, StopsNode: true}
 	}
 	if a.nested {
@@ -56,7 +56,7 @@ func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 		}
 		journals = append(journals, d.Journal)
 	}
-	return ask(StopNode, "The repair of %s needs downtime of %s, whose NameNode would lose its quorum without that node. "+
+	return ask(StopNode, "Repairing %s requires downtime for %s, whose NameNode would lose its quorum while that node is stopped. "+
 		"When may the affected NameNodes be stopped?",
 		nodes[0].Address, joinNames(journals))
 }
@@ -157,7 +157,7 @@ func (a adviser) stopAndApply(n diagnose.Node, remedy nodeRemedy) []Step {
 		votes := fmt.Sprintf("test -e %s && ! grep -s ^withheld %s",
 			inCurrent(dir, storage.PromisedName), shell.Quote(path.Join(dir, storage.VoteName)))
 		steps = append(steps, Step{Command: votes, Chained: true,
-			Note: "if the node stays stopped, switch it to gojn before you start it: " +
+			Note: "if this test fails, the node stays stopped; switch it to gojn before you start it: " +
 				"the Java JournalNode would take part in failovers despite lost data"})
 	}
 	steps = append(steps, Step{Command: "systemctl start " + fault.Unit, Chained: !n.IsGojn()})

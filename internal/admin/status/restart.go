@@ -66,8 +66,8 @@ func DecideRestart(
 		})
 		if len(unlisted) > 0 {
 			verdicts[0].Safe = false
-			verdicts[0].Reason = "the journals of " + strings.Join(unlisted, ", ") + " could not be listed, and a journal that the site " +
-				"files do not name may lose its quorum; raise --timeout, or name all journals with --journal"
+			verdicts[0].Reason = "the journals of " + strings.Join(unlisted, ", ") + " could not be listed, so a restart may break the " +
+				"quorum of a journal that is not in the site files; raise --timeout, or name all journals with --journal"
 		}
 		return journals, verdicts, nil
 	}

@@ -70,7 +70,8 @@ func (u *journalUndo) refusal(ctx context.Context) string {
 		if u.plan.DiscardsEdits {
 			parts = append(parts, quorum.WrittenSinceFormat)
 		}
-		return "this node will be marked as wiped, so it must be restored last: first run the command on " + u.nodesInState(parts...)
+		return "this node will take no part in failovers at first, so it must be restored last: " +
+			"first run the command on " + u.nodesInState(parts...)
 	case u.running && !u.DryRun:
 		return "this node is running: " + fault.StopSafely + ", and run the command again"
 	}
@@ -79,12 +80,13 @@ func (u *journalUndo) refusal(ctx context.Context) string {
 
 func (u *journalUndo) explainNoMajority() string {
 	text := fmt.Sprintf("acknowledged edits could be lost: %d of the %d nodes must have the old journal, "+
-		"or a copy of it made while they were not marked as wiped", quorum.Majority(len(u.Nodes)), len(u.Nodes))
+		"or a saved copy of it; a copy does not count if its node was excluded from failovers when it was saved",
+		quorum.Majority(len(u.Nodes)), len(u.Nodes))
 	switch {
 	case u.plan.Possible == quorum.Unknown:
 		return text + ". Start " + u.nodesInState(quorum.IsSilent) + ", and run the command again"
 	case slices.Contains(u.plan.States, quorum.HasAmbiguousCopies):
-		text = "two journals with this namespace and last-writer-epoch were replaced, so their copies cannot be told apart"
+		text = "two saved copies of the journal have the same namespace and last-writer-epoch, so they cannot be told apart"
 	case slices.Contains(u.plan.States, quorum.ContinuedAfterFormat):
 		text += ". The NameNode that was active continued to write after the format, so only its own directory has all edits"
 	}
@@ -166,5 +168,5 @@ func (u *journalUndo) nextSteps() (steps []string) {
 	steps = append(steps, "then start a NameNode whose name directory is from before the format, and let it become active. "+
 		"If another NameNode was formatted or has run with the new journal, see "+string(remedy.Bootstrap))
 	restart := remedy.RestartBackup
-	return append(steps, fmt.Sprintf("last, on %s: run '%s', as %s", restart.On, restart.Command, restart.Note))
+	return append(steps, fmt.Sprintf("last, on %s: run '%s' (%s)", restart.On, restart.Command, restart.Note))
 }

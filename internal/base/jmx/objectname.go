@@ -33,7 +33,7 @@ func ParseName(s string) (Name, error) {
 	case !found:
 		return Name{}, malformedNameError(s, "the domain part is missing")
 	case strings.ContainsRune(domain, '\n'):
-		return Name{}, malformedNameError(s, "a newline in the domain")
+		return Name{}, malformedNameError(s, "the domain contains a newline")
 	case list == "":
 		return Name{}, malformedNameError(s, "the key properties are missing")
 	}

@@ -49,7 +49,7 @@ func (c Client) InQuorum(ctx context.Context) (servlet.InQuorum, error) {
 	var result servlet.InQuorum
 	status, err := c.getJSON(ctx, "/in-quorum", &result, func() bool { return result.Reason != "" })
 	if status == http.StatusNotFound {
-		return result, fmt.Errorf("not known: %s does not have /in-quorum (404 Not Found): "+
+		return result, fmt.Errorf("cannot tell whether the node is in the quorum: %s has no /in-quorum (404 Not Found): "+
 			"it runs an older gojn, or the Java JournalNode", c.URL)
 	}
 	result.InQuorum = result.InQuorum && status == http.StatusOK
@@ -65,7 +65,7 @@ func (c Client) LastWriterEpoch(ctx context.Context, jid string) (storage.Epoch,
 	case err != nil:
 		return 0, err
 	case bean.LastWriterEpoch == nil || *bean.LastWriterEpoch < 0:
-		return 0, fmt.Errorf("%s/jmx has no LastWriterEpoch of journal %s", c.URL, jid)
+		return 0, fmt.Errorf("%s/jmx reports no valid LastWriterEpoch for journal %s", c.URL, jid)
 	}
 	return *bean.LastWriterEpoch, nil
 }
@@ -141,8 +141,9 @@ func (c Client) getJSON(ctx context.Context, path string, result any, valid func
 		return 0, err
 	}
 	if resp.StatusCode == http.StatusForbidden {
-		return resp.StatusCode, fmt.Errorf("%s answers %w: this host must be in gojn.http.hosts, and the user may have to be in "+
-			"dfs.cluster.administrators; without Kerberos HADOOP_USER_NAME sets the user", c.URL+path, ErrForbidden)
+		return resp.StatusCode, fmt.Errorf("%s answers %w: check that this host is in gojn.http.hosts, "+
+			"and that the user is in dfs.cluster.administrators (without Kerberos, HADOOP_USER_NAME sets the user)",
+			c.URL+path, ErrForbidden)
 	}
 	if err := json.Unmarshal(body, result); err != nil || !valid() {
 		return resp.StatusCode, fmt.Errorf("%s answers %s, but does not seem to be a JournalNode: %.80q", c.URL+path, resp.Status, body)

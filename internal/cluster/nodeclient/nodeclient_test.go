@@ -19,9 +19,9 @@ func TestLastWriterEpoch(t *testing.T) {
 	}{
 		{200, `{"beans":[{"name":"x","LastWriterEpoch":7}]}`, 7, ""},
 		{200, `{"beans":[{"name":"x","LastWriterEpoch":0}]}`, 0, ""},
-		{200, `{"beans":[{"name":"x"}]}`, 0, "has no LastWriterEpoch"},
-		{200, `{"beans":[{"LastWriterEpoch":-1}]}`, 0, "has no LastWriterEpoch"},
-		{200, `{"beans":[]}`, 0, "has no LastWriterEpoch"},
+		{200, `{"beans":[{"name":"x"}]}`, 0, "no valid LastWriterEpoch"},
+		{200, `{"beans":[{"LastWriterEpoch":-1}]}`, 0, "no valid LastWriterEpoch"},
+		{200, `{"beans":[]}`, 0, "no valid LastWriterEpoch"},
 		{401, `<html>Authentication required`, 0, "401 Unauthorized"},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -65,7 +65,7 @@ func TestPromiseRemedy(t *testing.T) {
 		{9, []Node{java, java}, "among the first to answer"},
 		{9, []Node{names, names, java, java}, "but a failover does"},
 		{9, []Node{names, java, java, java}, "among the first to answer"},
-		{math.MaxInt64, []Node{java, java}, "No NameNode has chosen"},
+		{math.MaxInt64, []Node{java, java}, "too high to come from a NameNode"},
 	} {
 		if got := PromiseRemedy(c.promised, 3, Others{Nodes: len(c.others) + 1, Answers: c.others}); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %s", c, got)

@@ -57,7 +57,7 @@ func (f Files) MissingFile() string {
 	case writing && !accepted && f.Writer == 0 && f.WriterErr == nil && !f.Marked:
 		return "last-writer-epoch is missing, although a NameNode has started " + open.Name
 	case f.Writer > 0 && len(f.Segments) == 0 && !f.Aside:
-		return fmt.Sprintf("the directory has no segment, although the NameNode of epoch %d has started one", f.Writer)
+		return fmt.Sprintf("the directory has no segment files, although the NameNode of epoch %d started a segment here", f.Writer)
 	}
 	return ""
 }
@@ -296,7 +296,7 @@ func (s StoppedNode) checkTailComplete() error {
 	committed := max(s.Committed, Committed(s.respondingPeers()))
 	if committed > s.lastRecoverable() {
 		missing := storage.Range{First: s.lastRecoverable() + 1, Last: committed}
-		return fmt.Errorf("txids %s are committed, and no node has them", missing)
+		return fmt.Errorf("txids %s were committed, but no node has them", missing)
 	}
 	for _, c := range s.Tail.Copies {
 		if c.Damage != nil && !c.Outside {
@@ -331,7 +331,7 @@ func (s StoppedNode) CheckAllResponded() error {
 		}
 	}
 	if !s.Identified {
-		return errors.New("it is not known which node the directory belongs to: use that node's site files")
+		return errors.New("cannot tell which JournalNode this directory belongs to: run the command with that node's site files")
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ func (w Writer) InQuorum(n Node) (Verdict, fault.Fault) {
 			"has promised epoch %d and refuses the NameNode of epoch %d; a failover fixes that, but a roll does not",
 			n.Promised, epoch)
 	case n.Writing == Unknown:
-		return Unknown, fault.AwaitsRoll.Errorf("has written nothing since its start" + untilRoll)
+		return Unknown, fault.AwaitsRoll.Errorf("has written no edits since it started" + untilRoll)
 	case n.Writing == No:
 		return No, fault.AwaitsRoll.Errorf("has no segment open" + untilRoll)
 	case n.Writer < max(epoch, w.Promised):

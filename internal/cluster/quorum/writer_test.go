@@ -90,7 +90,7 @@ func TestInQuorum(t *testing.T) {
 		{"Java has finalized more", "www", func(n []Node) { java(n); n[1].FinalizedEnds = []storage.TxID{20} }, No, "15 of 20"},
 		{"but before this writer's time", "www", func(n []Node) { java(n); n[1].Promised, n[1].Committed = 1, 99 }, Yes, ""},
 		{"no segment open", "iww", func([]Node) {}, No, "has no segment open"},
-		{"not known whether", "?ww", func([]Node) {}, Unknown, "has written nothing"},
+		{"not known whether", "?ww", func([]Node) {}, Unknown, "has written no edits"},
 		{"no answer", "-ii", func([]Node) {}, Unknown, "down"},
 		{"no writer", "iiw", func(n []Node) { n[1].Last = 99 }, Yes, ""},
 		{"no writer, and it could not vote for one", "iii", func(n []Node) { n[0].Faults = faultsOfKind(fault.Wiped) }, No, "wiped"},

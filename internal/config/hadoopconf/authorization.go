@@ -164,7 +164,7 @@ func (r *reader) services() []Service {
 		// Hadoop 2.7 compares each user with the NameNode principal (SecurityUtil.getKerberosInfo) even without
 		// Kerberos. No user name can match a principal then, so it rejects every client.
 		err := unsupported.PrincipalWithoutKerberos.Errorf(
-			"with %s, Hadoop 2 accepts only this principal, so without Kerberos every client would be denied",
+			"with %s, Hadoop 2 accepts only clients that log in as this principal; Kerberos is disabled, so every client would be denied",
 			authorizationEnabled.Name)
 		r.rejectUnsupported(nameNodePrincipal.Name, err, "remove this key from this node's site files")
 	}

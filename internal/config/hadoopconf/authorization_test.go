@@ -32,7 +32,7 @@ func TestKey_Authorization(t *testing.T) {
 	read(t, r34, keyAuthorization, "true", principal, "nn/_HOST@X")
 	read(t, r27, principal, "nn/_HOST@X")
 	_, _, err := tryRead(t, r27, keyAuthorization, "true", principal, "nn/_HOST@X")
-	wantKeyError(t, err, principal, "nn/_HOST@X", "Hadoop 2 accepts only this principal", true)
+	wantKeyError(t, err, principal, "nn/_HOST@X", "Hadoop 2 accepts only clients that log in as this principal", true)
 }
 
 // TestKey_ServiceLists: a protocol without its own ACL or host list uses the default one

@@ -30,7 +30,8 @@ func (c *Configuration) addEnvironment(file string) (found bool) {
 		}
 		origin := "environment variable " + name
 		if key == strings.ToUpper(key) {
-			c.warn(origin + " is ignored: the key is case-sensitive, so write it exactly as in " + file)
+			c.warn(origin + " is ignored: the key in its name is all upper case; keys are case-sensitive, " +
+				"so use the same case as in " + file)
 			continue
 		}
 		found = true

@@ -54,7 +54,7 @@ func ParseGenericOptions(args []string) (o Options, rest []string, warnings []Wa
 		case "fs":
 			o.Defines = append(o.Defines, KV{Key: "fs.defaultFS", Value: value, Source: "programmatically"})
 		default:
-			warnings = append(warnings, Warning{Text: "-" + name + " has no effect on a JournalNode, ignored"})
+			warnings = append(warnings, Warning{Text: "-" + name + " has no effect on a JournalNode, and is ignored"})
 		}
 	}
 	return o, args, warnings

@@ -202,7 +202,8 @@ func (r *reader) groupSource(class typedKey[string], conf *Configuration, use gr
 func (r *reader) reportUnresolvableGroups(use groupACLs, key Key, reason, remedy string) {
 	remedy = "list users instead of groups in the ACL, or " + remedy
 	if len(use.blockKeys) > 0 {
-		err := unsupported.BlockedGroups.Errorf("%s, so gojn cannot block the groups in %s", reason, strings.Join(use.blockKeys, ", "))
+		err := unsupported.BlockedGroups.Errorf("%s, so gojn cannot deny access to the groups listed in %s",
+			reason, strings.Join(use.blockKeys, ", "))
 		r.rejectUnsupported(key.Name, err, remedy)
 		return
 	}

@@ -177,7 +177,7 @@ func TestKey_UnsupportedGroupMapping(t *testing.T) {
 			t.Errorf("%s: %d sources", c.value, got)
 		}
 		_, _, err = tryRead(t, r34, append(kv, keyACL+".blocked", " banned")...)
-		wantKeyError(t, err, c.key, c.value, "cannot block the groups in "+keyACL+".blocked;", true)
+		wantKeyError(t, err, c.key, c.value, "cannot deny access to the groups listed in "+keyACL+".blocked;", true)
 		if _, warnings, err := tryRead(t, r34, append(kv, keyACL, "hdfs")...); err != nil || len(warningsFor(warnings, c.key)) > 0 {
 			t.Errorf("%s, and no list names a group: %v, %v", c.value, warnings, err)
 		}

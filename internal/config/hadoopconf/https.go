@@ -129,7 +129,7 @@ func (r *reader) httpsServer(policy HTTPPolicy) HTTPSServer {
 		return s
 	}
 	s.KeyStore = f.store("server.keystore")
-	f.checkKeyStore(s.KeyStore, "set this key to the keystore's path, which HTTPS requires")
+	f.checkKeyStore(s.KeyStore, "HTTPS requires a keystore: set this key to its path")
 	s.TrustStore = f.store("server.truststore")
 	versions := tlsProtocols.read(r)
 	s.CipherSuites = f.cipherSuites(&versions)
@@ -232,7 +232,7 @@ func (f *sslFile) cipherSuites(versions *tlsVersions) []uint16 {
 	}
 	if versions.min > versions.max {
 		value, _, _ := f.Trimmed(key.Name)
-		reason := unsupported.TLSVersions.Sprintf("this value leaves no supported cipher suite for the TLS versions in %s",
+		reason := unsupported.TLSVersions.Sprintf("with this value, no supported cipher suite is enabled for the TLS versions in %s",
 			tlsProtocols.Name)
 		const remedy = "allow at least one of TLS_ECDHE_.*_GCM_.*, TLS_ECDHE_.*_CHACHA20_.*, TLS_AES_.*"
 		f.rejectInvalid(key.Name, value, reason, remedy, nil)

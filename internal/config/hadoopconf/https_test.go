@@ -245,7 +245,7 @@ func TestKey_Ciphers(t *testing.T) {
 	}
 	for _, kv := range [][]string{{include, "TLS_RSA_.*"}, {exclude, ".*"}, {include, "TLS_["}} {
 		_, _, err := tryReadHTTPSOnly(t, kv...)
-		words := "leaves no supported cipher suite"
+		words := "no supported cipher suite is enabled"
 		if kv[1] == "TLS_[" {
 			words = "set cipher suite names or patterns"
 		}

@@ -75,7 +75,7 @@ func (r *reader) rpcPortProtectionKey() typedKey[[]string] {
 		}
 	default:
 		err := unsupported.SASLResolver.Errorf("this SASL properties resolver is not supported")
-		remedy := "remove the key so that " + rpcProtection.Name + " applies to all clients, or set " + portResolver
+		remedy := "remove the key so that " + rpcProtection.Name + " applies to all clients, or set the key to " + portResolver
 		r.rejectUnsupported(saslResolver.Name, err, remedy)
 	}
 	return key

@@ -213,7 +213,7 @@ func (r *reader) handlerOfNegotiate() string {
 		return r.substituteHandler(negotiateHandler.Key, "only the Kerberos handler is supported for Negotiate", "set kerberos")
 	case len(others) > 0:
 		r.warn(httpAuthSchemes.Key, unsupported.HTTPSchemes.Sprintf(
-			"only Negotiate is offered: clients that use %s need a Kerberos ticket", strings.Join(others, " or ")))
+			"only Negotiate is offered: clients that use %s must switch to Kerberos", strings.Join(others, " or ")))
 	}
 	return handler
 }
@@ -223,7 +223,7 @@ func (r *reader) handlerOfNegotiate() string {
 // releases, an unsupported handler is an error.
 func (r *reader) substituteHandler(k Key, reason, remedy string) string {
 	if !compat.CommonAuthFilter.In(r.release) {
-		r.warn(k, unsupported.HTTPSchemes.Sprintf("%s: HTTP clients need a Kerberos ticket", reason))
+		r.warn(k, unsupported.HTTPSchemes.Sprintf("%s: gojn falls back to Kerberos, so HTTP clients need a Kerberos ticket", reason))
 		return kerberosHandler
 	}
 	r.rejectUnsupported(k.Name, unsupported.HTTPHandler.Errorf("%s", reason), remedy)

@@ -36,14 +36,14 @@ func (r *reader) webWithoutKerberos() (w WebAuthentication) {
 			w.StaticUser = r.staticUser()
 		case authenticationFilter, proxyUserFilter, hdfsFilter:
 			if r.handlerOf(httpAuthType) != simpleHandler {
-				const reason = "without Kerberos only the type 'simple' is supported, so no client is an administrator"
+				const reason = "without Kerberos only the type 'simple' is supported, so no HTTP client gets administrator access"
 				r.warnNoAdministrator(httpAuthType.Key, reason, "set simple")
 				return WebAuthentication{}
 			}
 			w.TrustUserName = true
 			w.StaticUser = ""
 		default:
-			reason := filter + " is not supported, so no client is an administrator"
+			reason := filter + " is not supported, so no HTTP client gets administrator access"
 			r.warnNoAdministrator(Key{Name: filterInitializers}, reason, "remove this filter from the list")
 			return WebAuthentication{}
 		}

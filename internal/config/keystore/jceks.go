@@ -88,7 +88,7 @@ func decryptJCEKS(data, parameters []byte, password string) ([]byte, error) {
 		return nil, errors.New("corrupt encryption parameters")
 	}
 	if params.Iterations > maxIterations {
-		return nil, unsupported.StoreAlgorithm.Errorf("its password is hashed more than %d times, which is not supported", maxIterations)
+		return nil, unsupported.StoreAlgorithm.Errorf("its iteration count exceeds the supported maximum of %d", maxIterations)
 	}
 	return decryptPBE(data, password, [8]byte(params.Salt), params.Iterations)
 }

@@ -66,7 +66,7 @@ func TestSecretRejectsCorruptEntry(t *testing.T) {
 		}
 	}
 	slow := bytes.ReplaceAll(readTestdata(t, "keytool.jceks"), []byte("\x02\x03\x03\x0d\x40"), []byte("\x02\x03\x7f\xff\xff"))
-	if _, _, err := Secret(withValidDigest(slow, "credpass"), "credpass", alias); err == nil || !strings.Contains(err.Error(), "hashed more than") {
+	if _, _, err := Secret(withValidDigest(slow, "credpass"), "credpass", alias); err == nil || !strings.Contains(err.Error(), "iteration count exceeds") {
 		t.Errorf("8,388,607 iterations: %v", err)
 	}
 	changed := slices.Clone(good)

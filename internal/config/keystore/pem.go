@@ -120,7 +120,7 @@ func pemBlocks(data []byte) ([]*pem.Block, error) {
 		blocks = append(blocks, block)
 	}
 	if len(blocks) == 0 || len(blocks) < begun {
-		return nil, fmt.Errorf("corrupt PEM file: of %d blocks only %d can be read", begun, len(blocks))
+		return nil, fmt.Errorf("corrupt PEM file: it has %d blocks, but only %d can be read", begun, len(blocks))
 	}
 	return blocks, nil
 }

@@ -80,7 +80,7 @@ func TestReadPEMKey(t *testing.T) {
 		"DSA":                  {leaf, encodePEM("DSA PRIVATE KEY", nil), "of type 'DSA PRIVATE KEY'"},
 		"a damaged key":        {leaf, encodePEM("PRIVATE KEY", []byte("x")), "the private key cannot be read"},
 		"a damaged chain":      {join(leaf, encodePEM("CERTIFICATE", []byte("x")), pkcs8), nil, "the certificate in block 2 of the file"},
-		"a torn certificate":   {join(pkcs8, leaf, ca[:len(ca)/2]), nil, "of 3 blocks only 2 can be read"},
+		"a torn certificate":   {join(pkcs8, leaf, ca[:len(ca)/2]), nil, "3 blocks, but only 2"},
 		"JKS":                  {readTestdata(t, "rsa.jks"), nil, "the file is a JKS keystore, not a PEM file: set its type to jks"},
 		"PKCS12":               {readTestdata(t, "rsa.p12"), nil, "the file is a PKCS12 keystore, not a PEM file: set its type to pkcs12"},
 		"DER":                  {fromStore[0].Certificate[0], nil, "the file is a DER certificate, not a PEM file"},

@@ -66,7 +66,7 @@ func (p *parser) readDeclarations(s source, line int) error {
 		case m != nil:
 			err = p.declareEntity(string(m[1])+string(m[2]), m[3], m[4], s.path)
 		case string(part) == "<![":
-			return unsupported.XMLForm.Errorf("conditional sections are not supported")
+			return unsupported.XMLForm.Errorf("conditional sections in a DTD are not supported")
 		case part[0] == '%':
 			if e, ok := p.entities[string(part[:len(part)-1])]; ok {
 				err = p.includeDeclarations(string(part), e, line)

@@ -125,7 +125,7 @@ func TestRefusedCallsLeaveTheWriterAlone(t *testing.T) {
 	want("finalizeLogSegment", j.FinalizeLogSegment(w.Info(), 9, 9), javaerr.JournalOutOfSync, "No log file to finalize")
 	want("format", j.Format(formatRequest()), javaerr.InconsistentFSState, "not empty")
 	want("format", j.Format(journal.FormatRequest{BlockPoolID: "BP-1", Force: new(true)}), javaerr.IllegalState, ";bpid=BP-1")
-	want("format", j.FormatLikePeer(storage.StorageInfo{}), javaerr.IllegalState, "not initialized")
+	want("format", j.FormatLikePeer(storage.StorageInfo{}), javaerr.IllegalState, "namespace ID 0")
 	want("format", j.FormatLikePeer(fixtureInfo), javaerr.IllegalState, "is already formatted")
 	must(t, wantValue(describe(j), before, nil))
 	must(t, j.Write(w.Info(), writes(4, 9, 9)))

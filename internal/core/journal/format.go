@@ -64,7 +64,7 @@ func (j *Journal) Format(r FormatRequest) error {
 func (j *Journal) FormatLikePeer(info storage.StorageInfo) error {
 	return j.withLock(opFormat, never, func() error {
 		if info.NamespaceID == 0 {
-			return javaerr.New(javaerr.IllegalState, "a peer's namespace is not initialized: %s", info)
+			return javaerr.New(javaerr.IllegalState, "cannot format the journal from another node, which reports namespace ID 0: %s", info)
 		}
 		if j.dir.State() == storage.Normal {
 			return javaerr.New(javaerr.IllegalState, "%s is already formatted", j.dir.Root())

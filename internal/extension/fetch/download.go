@@ -98,7 +98,7 @@ func (m *Downloads) beginDownload(s storage.Segment, name string, urgent bool) (
 	case d.State() != storage.Normal:
 		return nil, javaerr.New(javaerr.IllegalState, "Journal %s is not formatted", d.Root())
 	case m.active[path] != nil:
-		return nil, fmt.Errorf("%w: %s is being fetched already", ErrSyncSkipped, name)
+		return nil, fmt.Errorf("%w: %s is already being downloaded", ErrSyncSkipped, name)
 	}
 	if err := m.room.BeforeEdits(); err != nil {
 		return nil, err

@@ -77,7 +77,7 @@ func (g *Gaps) BeginSync(base SyncBase, r storage.Range) (w *Download, err error
 			return err
 		}
 		if s.Generation != base.generation {
-			return fmt.Errorf("%w: the journal was formatted, upgraded or rolled back meanwhile", ErrSyncSkipped)
+			return fmt.Errorf("%w: the journal was formatted, upgraded or rolled back before the download began", ErrSyncSkipped)
 		}
 		w, err = g.downloads.BeginSync(r.First, r.Last)
 		return err

@@ -193,7 +193,7 @@ func (c *Copies) UndoFormat(u Undo, by storage.Origin) error {
 		return err
 	}
 	if u.From != "" && !slices.ContainsFunc(c.Kept(), func(k Record) bool { return k.Name == u.From }) {
-		return fmt.Errorf("%s contains no saved copy of the journal named %s", c.dir.Root(), u.From)
+		return fmt.Errorf("%s contains no saved journal copy named %s", c.dir.Root(), u.From)
 	}
 	c.Unload() // prevent Free from deleting the copy that is being restored
 	return c.dir.Exchange(func() error { return c.undoFormat(u, by) })

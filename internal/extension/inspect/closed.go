@@ -45,7 +45,7 @@ func ReadClosed(view storage.View, before ClosedJournal, now time.Time) ClosedJo
 	}
 	if errors.Is(err, storage.ErrInterrupted) { // the original message suggests that a restart would be enough
 		err = errors.New(view.Root() +
-			" is in the middle of an upgrade, rollback or format, which a NameNode's call completes or undoes")
+			" is in the middle of an upgrade, rollback or format, which is completed or undone when a NameNode uses the journal")
 	}
 	c := ClosedJournal{Snapshot: journal.Snapshot{Root: view.Root(), Problem: cmp.Or(err, files.VersionErr)}}
 	s := &c.Snapshot

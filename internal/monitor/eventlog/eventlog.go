@@ -104,7 +104,7 @@ func Listener(log *slog.Logger) journal.Listener {
 				log.Warn("the journal votes because of 'journalnode allow-vote', although its last promised epoch is unknown",
 					"note", e.Note)
 			} else {
-				log.Info("the journal votes again in failovers and recoveries")
+				log.Info("the journal takes part in failovers and recoveries again")
 			}
 		case journal.TakesPart:
 			log.Info("the journal receives edits: the active NameNode's segment is open here", "first", e.First)
@@ -122,7 +122,7 @@ func Listener(log *slog.Logger) journal.Listener {
 			log.Info("purged", "keep_from", e.Min, "deleted", len(e.Result.Deleted), "set_aside", len(e.Result.Stale),
 				"failed", len(e.Result.Failed))
 			for _, f := range e.Result.Failed {
-				log.Warn("cannot delete a purged file", "name", f.Name, "error", f.Err)
+				log.Warn("cannot delete a file during a purge", "name", f.Name, "error", f.Err)
 			}
 		}
 	}

@@ -36,7 +36,8 @@ func nodeInQuorum(journals []peerwatch.Journal, pending []string, refused jnserv
 		case j.InQuorum:
 			reasonsFor = append(reasonsFor, j.JournalID+": "+j.Reason)
 		case j.NoUsableMajority && anyInQuorum:
-			reasonsFor = append(reasonsFor, j.JournalID+": this journal is ignored, because too few nodes can serve it to form a quorum")
+			reasonsFor = append(reasonsFor, j.JournalID+": this journal is left out of the quorum check, because it is not available "+
+				"on a majority of the nodes")
 		default:
 			reasonsAgainst = append(reasonsAgainst, j.JournalID+": "+j.Reason)
 		}

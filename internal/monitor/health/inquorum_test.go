@@ -33,7 +33,7 @@ func TestNodeInQuorum(t *testing.T) {
 		{"one", []peerwatch.Journal{writes}, nil, jnserver.TurnedAway{}, true, "a: the active NameNode's segment 7 is open here"},
 		{"one of two", []peerwatch.Journal{writes, waits}, nil, jnserver.TurnedAway{}, false, "b: not known yet"},
 		{"nobody serves the other", []peerwatch.Journal{writes, unserved}, nil, jnserver.TurnedAway{}, true,
-			"a: the active NameNode's segment 7 is open here; c: this journal is ignored, because too few nodes can serve it to form a quorum"},
+			"a: the active NameNode's segment 7 is open here; c: this journal is left out of the quorum check, because it is not available on a majority of the nodes"},
 		{"nobody serves the only one", []peerwatch.Journal{unserved}, nil, jnserver.TurnedAway{}, false, "c: not formatted"},
 		{"one of three", []peerwatch.Journal{writes, waits, unserved}, nil, jnserver.TurnedAway{}, false, "b: not known yet"},
 		{"a start", []peerwatch.Journal{writes}, []string{"/data"}, jnserver.TurnedAway{}, false,

@@ -66,7 +66,7 @@ var unsupportedKeys = map[string]string{
 	"hostPort":                 "the exporter serves only this node's own beans",
 	"jmxUrl":                   "the exporter serves only this node's own beans",
 	"openTelemetry":            "configure the collector to scrape the exporter's port",
-	"metricCustomizers":        "write rules for these labels and metrics",
+	"metricCustomizers":        "define these labels and metrics in the rules section instead",
 	"inferCounterTypeFromName": "set type in each rule",
 }
 

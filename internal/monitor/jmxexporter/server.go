@@ -128,7 +128,8 @@ func parseTLS(n *yaml.Node, system map[string]string, log *slog.Logger) (*tls.Co
 		return nil, err
 	}
 	if now, err := config.GetConfigForClient(nil); err != nil || len(now.Certificates) != 1 {
-		return nil, fmt.Errorf("gojn cannot choose a key by %s.certificate.alias, and %s has several keys", path, conf.KeyStore.Location)
+		return nil, fmt.Errorf("gojn ignores %s.certificate.alias, and the keystore %s has several keys: "+
+			"use a keystore with only one key", path, conf.KeyStore.Location)
 	}
 	return config, nil
 }

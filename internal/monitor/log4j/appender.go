@@ -81,7 +81,7 @@ func (f *file) pattern(appender string) string {
 	pattern := cmp.Or(f.Value(f.optionKey(appender, "layout.conversionPattern")), "%m%n")
 	if layout := f.option(appender, "layout"); layout != "org.apache.log4j.PatternLayout" {
 		f.warnf("the layout '%s' of the appender %s is not supported: Hadoop's default pattern is used; "+
-			"set org.apache.log4j.PatternLayout, or gojn.log.format to json", layout, appender)
+			"set the layout to org.apache.log4j.PatternLayout, or set gojn.log.format to json", layout, appender)
 		return logging.HadoopPattern
 	}
 	if len(pattern) > maxPatternLength {
@@ -134,7 +134,8 @@ func (f *file) logFile(appender string) logging.File {
 		file.MaxSize, errSize = value.Positive(value.FileSize).Parse(cmp.Or(f.option(appender, "maxFileSize"), "10MB"))
 		file.MaxBackups, errBackups = value.ParseInt(cmp.Or(f.option(appender, "maxBackupIndex"), "1"))
 		if err := cmp.Or(errSize, errBackups); err != nil {
-			f.warnf("MaxFileSize or MaxBackupIndex of the appender %s cannot be read (%v): 20 files of 256MB are kept", appender, err)
+			f.warnf("MaxFileSize or MaxBackupIndex of the appender %s is invalid (%v): using MaxFileSize=256MB and MaxBackupIndex=20",
+				appender, err)
 			file.MaxSize = 256 << 20
 			file.MaxBackups = 20
 		}

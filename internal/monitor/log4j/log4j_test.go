@@ -141,7 +141,7 @@ func TestWarnings(t *testing.T) {
 		{"a level and a size", stockProperties + "log4j.logger.org.apache.hadoop.ipc=WARN\nhadoop.log.maxfilesize=1GB", scriptDefines, []string{"its levels, rotation: set"}},
 		{"a file", stockProperties + rfa + "File=/other.log", scriptDefines, []string{"its file /other.log: set"}},
 		{"what is not supported", stockProperties + rfa + "layout.ConversionPattern=%Y %m%n" + rfa + "Append=false" + rfa + "Encoding=UTF-8" + rfa + "MaxFileSize=big" +
-			"\nlog4j.logger.org=LOUD", enableLog4j + scriptDefines, []string{"%Y in the pattern", "option append", "cannot be read", "level LOUD"}},
+			"\nlog4j.logger.org=LOUD", enableLog4j + scriptDefines, []string{"%Y in the pattern", "option append", "is invalid", "level LOUD"}},
 		{"another layout", stockProperties + rfa + "layout=a.JSON", enableLog4j + scriptDefines, []string{"layout 'a.JSON'"}},
 		{"weeks", stockProperties + "log4j.appender.DRFA.DatePattern=.yyyy-ww", enableLog4j + scriptDefines + "hadoop.root.logger=INFO,DRFA", []string{"field ww in the DatePattern"}},
 		{"no appender", stockProperties + "log4j.appender.K=a.Kafka", enableLog4j + "hadoop.root.logger=INFO,K", []string{"no supported console or file appender", "appender K (a.Kafka)"}},

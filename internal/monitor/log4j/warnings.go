@@ -154,7 +154,7 @@ func (f *file) warnIgnoredAppenders(used []string, m hadoopconf.Monitoring) {
 				f.warnf("the appender %s is ignored: gojn writes only to the console and to files, and has no access log; "+
 					"forward the log with journald, rsyslog or a log shipper", name)
 			default:
-				f.warnf("the appender %s is ignored: gojn has one log, on the console or in a file; "+
+				f.warnf("the appender %s is ignored: gojn logs only to the console or to one file; "+
 					"forward the log with journald, rsyslog or a log shipper", name)
 			}
 		}

@@ -119,7 +119,7 @@ func namespaceMismatchFault(s *journal.Snapshot, kept []formatcopy.Record, their
 			"the journal was reformatted here, but most nodes have the old journal: the format must still be undone on this node",
 		).WithRemedy(s.Root)
 	}
-	return fault.OtherCluster.Errorf("this node can never vote (take part) in a failover: %s belongs to namespace %d of cluster %s, "+
+	return fault.OtherCluster.Errorf("this node can never take part in a failover: %s belongs to namespace %d of cluster %s, "+
 		"but most nodes have namespace %d of cluster %s; "+
 		"correct this node's edits directory, or follow the steps from 'journalnode status'",
 		s.Root, s.Info.NamespaceID, s.Info.ClusterID, theirs.NamespaceID, theirs.ClusterID)

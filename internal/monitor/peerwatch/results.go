@@ -129,7 +129,8 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 		why.Kind = ""
 		reason = "not known yet: the other nodes are still being polled; " + p.Reason
 	case alone:
-		reason = p.Reason + " (no other node can be asked whether a NameNode is writing: dfs.namenode.shared.edits.dir is not set here)"
+		reason = p.Reason + " (cannot ask the other JournalNodes whether a NameNode is writing: " +
+			"dfs.namenode.shared.edits.dir is not set on this node)"
 	case f.err != nil:
 		reason = fmt.Sprintf("%s; cannot determine the other JournalNodes: %v", p.Reason, f.err)
 	case quorum.NoWriter(f.others.Nodes, all) == quorum.Yes:

@@ -343,7 +343,7 @@ func TestQuorumWithUnknownPeers(t *testing.T) {
 		s.wantInQuorumFor(slowPollInterval+time.Minute, true, "no NameNode has ever written here")
 		s.elect()
 		time.Sleep(tickInterval)
-		s.wantInQuorumFor(2*time.Minute, false, "is not set here")
+		s.wantInQuorumFor(2*time.Minute, false, "is not set on this node")
 		s.startSegment()
 		s.wantInQuorumFor(2*time.Minute, true, "is open here")
 	})

@@ -109,7 +109,8 @@ func (w *closedJournalWatch) scan(fsys vfs.FS, roots map[string]string, now time
 		r := w.byID[jid]
 		all[jid] = r.last
 		if elapsed := now.Sub(r.began); r.running() && elapsed >= closedScanTimeout {
-			all[jid] = inspect.ClosedJournal{Disk: fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not answered for %s", root,
+			all[jid] = inspect.ClosedJournal{Disk: fault.DiskFails.Errorf("the disk of %s hangs or is frozen: "+
+				"it has not responded for %s", root,
 				elapsed.Truncate(time.Second))}
 		}
 	}

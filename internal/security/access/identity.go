@@ -92,7 +92,7 @@ func (id *identity) openKeytab(setting hadoopconf.Setting, pattern, host string)
 		return nil, "", fmt.Errorf("cannot expand _HOST in %s because the DNS lookup failed: %w; fix DNS, or add this host to /etc/hosts",
 			pattern, errDNS)
 	case principal != "" && !keytab.Has(principal):
-		remedy := "set the path of the right keytab, or a principal that this keytab contains"
+		remedy := "correct the keytab's path, or configure a principal that this keytab contains"
 		if principal != pattern {
 			remedy += "; if _HOST expands to the wrong host name, correct the node's address, DNS or /etc/hosts"
 		}

@@ -17,7 +17,7 @@ func TestWrongKeytab(t *testing.T) {
 	at := hadoopconf.Setting{Value: kerberostest.New(t, "jn/h1").Keytab()}
 	for pattern, aboutHost := range map[string]bool{"jn/_HOST@EXAMPLE.COM": true, "jn/h2@EXAMPLE.COM": false} {
 		_, _, err := new(identity).openKeytab(at, pattern, "h2")
-		if text := fmt.Sprint(err); !strings.Contains(text, "set the path of the right keytab") || strings.Contains(text, "if _HOST") != aboutHost {
+		if text := fmt.Sprint(err); !strings.Contains(text, "correct the keytab's path") || strings.Contains(text, "if _HOST") != aboutHost {
 			t.Errorf("%s: %v", pattern, err)
 		}
 	}

@@ -54,7 +54,7 @@ func (d Directory) Machines(list hadoopconf.Setting) (Machines, error) {
 	m, err := ParseMachines(list.Value, d.Resolve, func(host string, err error) { d.OnUnresolved(list, host, err) })
 	if err != nil {
 		return Machines{}, &hadoopconf.KeyError{Key: list.Key, Value: list.Value, Source: list.Source, Reason: err.Error(),
-			Remedy: "set addresses, IPv4 ranges like 10.0.0.0/8 and host names, or *", Err: err}
+			Remedy: "list IP addresses, IPv4 ranges like 10.0.0.0/8 or host names, or use *", Err: err}
 	}
 	return m, nil
 }

@@ -112,7 +112,7 @@ func TestPolicyErrors(t *testing.T) {
 	_, err := authorize.NewPolicy(conf, authorize.Directory{})
 	var bad *hadoopconf.KeyError
 	if !errors.As(err, &bad) ||
-		!strings.Contains(err.Error(), "hosts = '10.0.0.0/99' (here): Could not parse [10.0.0.0/99]; set addresses") ||
+		!strings.Contains(err.Error(), "hosts = '10.0.0.0/99' (here): Could not parse [10.0.0.0/99]; list IP addresses") ||
 		!strings.Contains(err.Error(), "hosts.blocked = 'x/1' (here): Could not parse [x/1]") {
 		t.Errorf("%v", err)
 	}

@@ -47,7 +47,7 @@ func LoginFromCache(getenv func(string) string, conf *krb5conf.Config) (*Login, 
 	case !isFile:
 		kind, _, _ := strings.Cut(named, ":")
 		return nil, unsupported.TicketCaches.Errorf(
-			"ticket caches of type %s cannot be read; get a ticket into a file with: KRB5CCNAME=FILE:%s kinit", kind, defaultPath)
+			"ticket caches of type %s cannot be read; use a file cache instead: KRB5CCNAME=FILE:%s kinit", kind, defaultPath)
 	}
 	return nil, err
 }

@@ -114,8 +114,9 @@ func ForLocalNode(settings *hadoopconf.JournalNode) (config *tls.Config, hint st
 		return nil, "", withConfigKey(err, keys, keys)
 	}
 	config.Certificates = client.TLS("").Certificates
-	hint = fmt.Sprintf("the certificate of %s = '%s' was sent as the client certificate: ssl.server.truststore.location must trust it, "+
-		"or set hadoop.ssl.require.client.cert to true and ssl.client.keystore.location to a store whose certificate it trusts",
+	hint = fmt.Sprintf("the certificate of %s = '%s' was sent as the client certificate: "+
+		"add that certificate to ssl.server.truststore.location, or set hadoop.ssl.require.client.cert to true and "+
+		"ssl.client.keystore.location to a keystore with a trusted certificate",
 		keys.Key, keys.Location)
 	return config, hint, nil
 }

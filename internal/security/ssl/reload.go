@@ -87,7 +87,7 @@ func (r *reloader[T]) reload(now time.Time, changed bool) {
 			if bad, ok := errors.AsType[*StoreError](err); ok {
 				file = bad.Location // the failing store may not be the store that changed
 			}
-			r.Logger.Error("a key store has changed and cannot be used: what it held before stays in use",
+			r.Logger.Error("a key store has changed and cannot be used: its previous keys and certificates stay in use",
 				"file", file, "error", err)
 		}
 		r.lastError = err.Error()
