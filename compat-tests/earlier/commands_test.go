@@ -50,11 +50,7 @@ var corrections = []correction{
 // TestCommands: each release's command scripts pass against the current binary, judged by exit codes, files and JSON,
 // and every JSON field that the release printed still exists with the same type. The wording of messages may change.
 func TestCommands(t *testing.T) {
-	today := os.Getenv("GOJN_JOURNALNODE")
-	if today == "" {
-		today = filepath.Join(t.TempDir(), "journalnode")
-		nodetest.Must(t, hadoop.BuildJournalNode(t.Context(), today))
-	}
+	today := currentBinary(t)
 	released, err := hadoop.ReleasedCommits(t.Context())
 	nodetest.Must(t, err)
 	for i, commit := range released[:len(released)-1] { // The first release has no scripts.
@@ -64,10 +60,11 @@ func TestCommands(t *testing.T) {
 		t.Run(commit, func(t *testing.T) {
 			promised := filepath.Join("testdata", "fields-"+commit+".txt")
 			if *recording {
-				recordFields(t, promised, runScripts(t, commit, buildEarlier(t, commit), nil))
+				own := buildEarlier(t, commit)
+				recordFields(t, promised, runScripts(t, commit, binaries{nodes: own, commands: own}, nil))
 				return
 			}
-			fields := runScripts(t, commit, today, corrections)
+			fields := runScripts(t, commit, binaries{nodes: today, commands: today}, corrections)
 			for field := range strings.Lines(read(t, promised)) {
 				if field = strings.TrimSpace(field); !fields[field] {
 					t.Errorf("no JSON has %s any more", field)
@@ -75,6 +72,29 @@ func TestCommands(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestCommands_DuringUpgrade: the last release's commands work with current nodes, and the current commands work with its nodes.
+func TestCommands_DuringUpgrade(t *testing.T) {
+	if os.Getenv("COMPAT_LONG") == "" {
+		t.Skip("runs with COMPAT_LONG=1")
+	}
+	released, err := hadoop.ReleasedCommits(t.Context())
+	nodetest.Must(t, err)
+	commit := released[0]
+	old := buildEarlier(t, commit)
+	today := currentBinary(t)
+	t.Run("old commands", func(t *testing.T) { runScripts(t, commit, binaries{nodes: today, commands: old}, nil) })
+	t.Run("old nodes", func(t *testing.T) { runScripts(t, commit, binaries{nodes: old, commands: today}, corrections) })
+}
+
+func currentBinary(t *testing.T) string {
+	binary := os.Getenv("GOJN_JOURNALNODE")
+	if binary == "" {
+		binary = filepath.Join(t.TempDir(), "journalnode")
+		nodetest.Must(t, hadoop.BuildJournalNode(t.Context(), binary))
+	}
+	return binary
 }
 
 // recordFields writes fields to the named file. If the file exists, it keeps only the fields already listed there,
@@ -114,8 +134,11 @@ func listenPatiently(address string) (net.Listener, error) {
 }
 `
 
-// runScripts runs a release's own TestScripts against binary, and returns the JSON fields that the binary printed.
-func runScripts(t *testing.T, commit, binary string, corrections []correction) map[string]bool {
+// binaries names the journalnode binaries that run a script's nodes and its commands.
+type binaries struct{ nodes, commands string }
+
+// runScripts runs a release's own TestScripts, and returns the JSON fields that the commands printed.
+func runScripts(t *testing.T, commit string, use binaries, corrections []correction) map[string]bool {
 	tree, printed := t.TempDir(), t.TempDir()
 	requireGitHistory(t, hadoop.UnpackEarlier(t.Context(), commit, tree))
 	dir := filepath.Join(tree, "cmd", "journalnode")
@@ -127,6 +150,15 @@ func runScripts(t *testing.T, commit, binary string, corrections []correction) m
 			t.Fatal("the tests of this release build their binary in an unknown way")
 		}
 		return buildCommand.ReplaceAllLiteralString(text, `exec.Command("cp", os.Getenv("GOJN_JOURNALNODE"), executable)`)
+	})
+	rewrite(filepath.Join(dir, "script_test.go"), func(text string) string {
+		const searchPath = `"PATH", filepath.Dir(executable)`
+		if !strings.Contains(text, searchPath) {
+			t.Fatal("the scripts of this release find their binary in an unknown way")
+		}
+		commands := t.TempDir()
+		nodetest.Must(t, os.Symlink(use.commands, filepath.Join(commands, "journalnode")))
+		return strings.Replace(text, searchPath, fmt.Sprintf(`"PATH", %q`, commands), 1)
 	})
 	standIns := filepath.Join(dir, "scriptnamenodes_test.go")
 	if _, err := os.Stat(standIns); err == nil {
@@ -148,7 +180,7 @@ func runScripts(t *testing.T, commit, binary string, corrections []correction) m
 		rewrite(name, func(text string) string { return withoutWording(text, filepath.Join(printed, filepath.Base(name))) })
 	}
 	test := exec.CommandContext(t.Context(), "go", "test", "-C", dir, "-trimpath", "-vet=off", "-count=1", "-parallel=4", "-run=^TestScripts$")
-	test.Env = append(os.Environ(), "GOJN_JOURNALNODE="+binary)
+	test.Env = append(os.Environ(), "GOJN_JOURNALNODE="+use.nodes)
 	if out, err := test.CombinedOutput(); err != nil || len(scripts) == 0 {
 		t.Errorf("%d scripts: %v\n%s", len(scripts), err, out)
 	}
