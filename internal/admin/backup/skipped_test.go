@@ -43,11 +43,11 @@ func TestRestoreSkipsWhatCannotBeRead(t *testing.T) {
 		{"tail/.*json", "12", "12 from 7"},
 		{"tail/.*zst", "12", "12 from 7"},
 		{"fsimage", "latest", "fails"},
-		{"06/entry.json", "latest", "fails: use --to TXID: the backup can restore txids 0-9"},
-		{"06/edits", "latest", "fails: use --to TXID: the backup can restore txids 0-9"},
+		{"06/entry.json", "latest", "fails, so use --to TXID: the backup can restore txids 0-9"},
+		{"06/edits", "latest", "fails, so use --to TXID: the backup can restore txids 0-9"},
 		{"06/entry.json", "1970-01-01T00:00:04Z", "fails"},
-		{"tail/.*json", "latest", "fails: use --to TXID: the backup can restore txids 0-12"},
-		{"tail/.*zst", "latest", "fails: use --to TXID: the backup can restore txids 0-12"},
+		{"tail/.*json", "latest", "fails, so use --to TXID: the backup can restore txids 0-12"},
+		{"tail/.*zst", "latest", "fails, so use --to TXID: the backup can restore txids 0-12"},
 		{"entry.json", "5", "fails"},
 	} {
 		for _, errno := range []error{syscall.EACCES, syscall.EIO} {
