@@ -29,6 +29,8 @@ type correction struct {
 const rollRefused = "grep '^ns1: not rolled: NameNode %s refuses alice: Superuser privilege is required; " +
 	"run this command as an HDFS superuser' notes"
 
+const flipOnNode2 = "flip jn2/ns1/current/edits_0000000000000000001-0000000000000000010 50"
+
 // corrections lists all changes to released scripts. Do not add one for a result that was merely less useful.
 var corrections = []correction{
 	{releases: "bfb2a44 1adbee4 241f435 86cd5cc 0cdd994", script: "roll", old: fmt.Sprintf(rollRefused, "nn1"), new: fmt.Sprintf(rollRefused, "nn2"),
@@ -41,6 +43,8 @@ var corrections = []correction{
 		"it waits for the wording of a line in the log"},
 	{"4046bf5", "backup", "appears saved/ns1/0000000004.partial-*/fsimage*", "appears saved/ns1/image.partial-*/fsimage*",
 		"it waits for a temporary directory, whose name no command prints"},
+	{"4046bf5", "edits_nodes", flipOnNode2, "nodes stop 2\n" + flipOnNode2 + "\nnodes start 2",
+		"a running node may repair the segment before the next command reads it; later releases' scripts stop the node too"},
 	{"86cd5cc", "edits_mistakes", "exits 2 journalnode edits dump --path '/t/*' good", "exec journalnode edits dump --path '/t/*' good",
 		"HDFS allows this name, and earlier releases matched it"},
 	{"86cd5cc", "edits_mistakes", "exits 2 journalnode edits stats --path '/t/{a,b}' good", "exec journalnode edits stats --path '/t/{a,b}' good",
