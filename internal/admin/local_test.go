@@ -16,6 +16,17 @@ import (
 	"gojn/jnserver/journal"
 )
 
+// TestLocalDirs: a journal has a local directory only if the local node is one of its JournalNodes.
+func TestLocalDirs(t *testing.T) {
+	c := fakeCluster{nodes: []*fakeNode{{}, {}}, noRPC: true, keys: []string{"dfs.journalnode.edits.dir", "/edits"}}.open(t)
+	for host, want := range map[string][]string{"jn2": {"/edits/ns1"}, "jn3": nil} {
+		c.Settings.RPC.Address.Host = host
+		if got, err := c.LocalDirs(t.Context()); err != nil || !slices.Equal(got, want) {
+			t.Errorf("on %s: %v, %v; want %v", host, got, err, want)
+		}
+	}
+}
+
 // TestLocalWarnsOfAlteredFiles: a change to a file with edits is logged unless it is routine.
 func TestLocalWarnsOfAlteredFiles(t *testing.T) {
 	for _, routine := range []bool{false, true} {

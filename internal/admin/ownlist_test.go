@@ -1,10 +1,14 @@
 package admin
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"gojn/internal/testing/nodetest"
 )
@@ -80,6 +84,35 @@ func TestZKFCDown(t *testing.T) {
 			c := fakeCluster{noRPC: true, nameNode: nodetest.NameNodeBeans{State: test.state}, keys: strings.Fields(test.keys)}.open(t)
 			if n := c.PollNameNodes(t.Context(), ns1)[0]; n.ZKFCDown != test.want {
 				t.Errorf("%s: %+v", test.keys, n)
+			}
+		})
+	}
+}
+
+// TestZKFCDown_AfterStoppedNameNode: a stopped NameNode does not keep the NameNodes after it in the list from being examined.
+func TestZKFCDown_AfterStoppedNameNode(t *testing.T) {
+	c := fakeCluster{noRPC: true, nameNode: nodetest.NameNodeBeans{State: "active"}, keys: []string{
+		"dfs.ha.automatic-failover.enabled", "true", "dfs.ha.namenodes.ns1", "a,b",
+		"dfs.namenode.rpc-address.ns1.a", "stopped:8020", "dfs.namenode.rpc-address.ns1.b", "nn1:8020"}}.open(t)
+	if all := c.PollNameNodes(t.Context(), ns1); all[0].ZKFCDown || !all[1].ZKFCDown {
+		t.Errorf("%+v", all)
+	}
+}
+
+// TestRefusesConnections: the probe waits for a refusal from a distant host, but not for a port that a firewall hides.
+func TestRefusesConnections(t *testing.T) {
+	for delay, want := range map[time.Duration]bool{100 * time.Millisecond: true, time.Second: false} {
+		runWithFakeClock(t, delay.String(), func(t *testing.T) {
+			c := Cluster{options: Options{Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				select {
+				case <-time.After(delay):
+					return nil, syscall.ECONNREFUSED
+				case <-ctx.Done():
+					return nil, ctx.Err()
+				}
+			}}}
+			if got := c.refusesConnections(t.Context(), "nn1:8019"); got != want {
+				t.Errorf("%t, want %t", got, want)
 			}
 		})
 	}
