@@ -37,11 +37,12 @@ For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0. [Evidence](../docs/internals
 
 // exceptions has the columns "CI" and "make long" for the tests and directories that do not use package harness.
 var exceptions = map[string][2]string{
-	"TestCommands":       {"the last release", "all"},
-	"TestUpgradeAndBack": {"the first release", "all"},
-	"TestPlantedFaults":  {"–", "yes"},
-	"docker":             {"–", "all"},
-	"power":              {"–", "yes"},
+	"TestCommands":               {"the last release", "all"},
+	"TestCommands_DuringUpgrade": {"–", "the last release"},
+	"TestUpgradeAndBack":         {"the first release", "all"},
+	"TestPlantedFaults":          {"–", "yes"},
+	"docker":                     {"–", "all"},
+	"power":                      {"–", "yes"},
 }
 
 // TestRulesDocument: rules.md lists the rule of every compatibility and crash test, and make long runs every topic.
