@@ -146,7 +146,7 @@ func TestFreeSpace(t *testing.T) {
 	for r.FreeSpace(fmt.Errorf("write: %w", syscall.EDQUOT)) {
 		times++
 	}
-	if _, err := mem.Stat(r.Path); times != 4 || err == nil || !strings.Contains(r.State().Err.Error(), "all of it") {
+	if _, err := mem.Stat(r.Path); times != 4 || err == nil || !strings.Contains(r.State().Err.Error(), "deleted the file") {
 		t.Errorf("freed %d times, %v, %+v", times, err, r.State())
 	}
 }
