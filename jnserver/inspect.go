@@ -98,9 +98,8 @@ func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, no
 		h.DiskError = fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not responded for %s", s.Root,
 			elapsed.Truncate(time.Second)).WithRemedy(s.Root)
 	} else if in.Disk != nil {
-		h.DiskError = fault.DiskFails.Errorf("%s cannot be written: %w. Check the mount and the directory's owner and permissions, "+
-			"or replace the disk",
-			s.Root, in.Disk)
+		h.DiskError = fault.DiskFails.Errorf("%s cannot be written: %w. "+
+			"Check the mount and the directory's owner and permissions, or replace the disk", s.Root, in.Disk)
 	}
 	h.OpenError = cmp.Or(h.OpenError, readFault(in.SmallFiles, s.Root))
 	isNewest := func(b journal.BadSegment) bool { return b.First == in.Newest.First }

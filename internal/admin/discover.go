@@ -148,9 +148,8 @@ func (c *Cluster) addJournalLike(jid string, isNameservice bool, like peers.Jour
 		c.peers.Assume(jid, like, func(ctx context.Context, peer peers.Peer) error { return c.checkSafeToQuery(ctx, peer, like, jid) })
 	}
 	c.Journals = append(c.Journals, j)
-	c.note("journal %s is assumed to use the same JournalNodes as %s: dfs.namenode.shared.edits.dir.<nameservice> does not list its "+
-		"JournalNodes",
-		jid, like.ID)
+	c.note("journal %s is assumed to use the same JournalNodes as %s: "+
+		"dfs.namenode.shared.edits.dir.<nameservice> does not list its JournalNodes", jid, like.ID)
 }
 
 // note passes a message to Options.Note, unless the same message has been sent before.

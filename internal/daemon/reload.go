@@ -51,9 +51,8 @@ func (d *Daemon) reload(reason string, files *siteFiles, log *slog.Logger) (fail
 	defer d.reloadMu.Unlock()
 	read := files.read(reason != reasonFilesChanged)
 	for name, err := range read.StaleFiles {
-		log.Warn("a configuration file is missing or unreadable: its previous settings remain in effect until SIGHUP or 'journalnode "+
-			"reload'",
-			"file", name, "error", err)
+		log.Warn("a configuration file is missing or unreadable: "+
+			"its previous settings remain in effect until SIGHUP or 'journalnode reload'", "file", name, "error", err)
 	}
 	reloadAccess := func(s *hadoopconf.JournalNode) error {
 		err := d.access.Reload(s)

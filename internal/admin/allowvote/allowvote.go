@@ -130,8 +130,8 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 			*p.GiveUp = max(*p.GiveUp, n.Last)
 		}
 	}
-	log.Warn("an operator has allowed the journal to take part in failovers, although its last promised epoch is unknown", "dir",
-		r.Root, "note", p.Note)
+	log.Warn("an operator has allowed the journal to take part in failovers, although its last promised epoch is unknown",
+		"dir", r.Root, "note", p.Note)
 	result = "the journal in " + r.Root + " takes part in failovers from now on" + nextStep + lossWarning(refusal, atRisk)
 	return result, allow(p)
 }

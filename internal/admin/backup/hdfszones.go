@@ -34,8 +34,7 @@ func (s *hdfsSession) keyServers(suite uint64) (urls []string, err error) {
 	switch {
 	case m == nil:
 		return nil, refusef("the backup is in an encryption zone, so hadoop.security.key.provider.path must be a kms:// URI; "+
-			"%q is not supported",
-			s.keyProvider)
+			"%q is not supported", s.keyProvider)
 	case suite != aesCTR:
 		return nil, refusef("an encryption zone with a cipher other than AES/CTR/NoPadding is not supported")
 	}

@@ -89,8 +89,8 @@ func (d Diagnosis) loss(standbys ...admin.NameNode) quorum.Loss {
 }
 
 func describeLoss(l quorum.Loss) string {
-	const warning = "Do not start a NameNode: these nodes are a majority, so the NameNode could become active with acknowledged edits " +
-		"missing"
+	const warning = "Do not start a NameNode: these nodes are a majority, " +
+		"so the NameNode could become active with acknowledged edits missing"
 	nodes := joinNames(l.Nodes)
 	holders := "no reachable node has them"
 	if len(l.Holders) > 0 {
@@ -98,9 +98,8 @@ func describeLoss(l quorum.Loss) string {
 	}
 	switch {
 	case l.Overwritten:
-		return fmt.Sprintf("the edit logs have diverged: txids up to %d were committed and %s, but a later NameNode's edit log ends at "+
-			"txid %d on %s",
-			l.Committed, holders, l.Last, nodes)
+		return fmt.Sprintf("the edit logs have diverged: txids up to %d were committed and %s, "+
+			"but a later NameNode's edit log ends at txid %d on %s", l.Committed, holders, l.Last, nodes)
 	case l.Last >= l.Committed:
 		return fmt.Sprintf("%s have an outdated last-promised-epoch, as if they were reverted to a snapshot. %s", nodes, warning)
 	case l.Forgot:

@@ -133,8 +133,8 @@ func OnNode(ctx context.Context, c *admin.Cluster, name string) ([]Log, error) {
 			return nil, fmt.Errorf("%s matches several nodes; specify one, such as %s", name, n.Address)
 		case !n.Listed:
 			return nil, fmt.Errorf("%s does not list the segments of %s: %s", name, j.ID,
-				cmp.Or(n.Error, "the node is not formatted, or is a Java JournalNode, which lists them only for a user who can read a "+
-					"JournalNode's keytab"))
+				cmp.Or(n.Error, "the node is not formatted, or is a Java JournalNode, "+
+					"which lists them only for a user who can read a JournalNode's keytab"))
 		}
 		l := Log{Journal: j.ID, Place: n.Address + "/" + j.ID, remote: true}
 		for _, r := range n.Segments {

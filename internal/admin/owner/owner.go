@@ -137,8 +137,8 @@ func RootWarning(editsDir string, journalDirs ...string) string {
 		return ""
 	}
 	return fmt.Sprintf("root owns %s, so a JournalNode that runs as another user cannot write there. "+
-		"If the disk is mounted and the node runs as %s, "+
-		"run %s as root", strings.Join(dirs, " and "), user, shell.Cite(strings.Join(commands, " && ")))
+		"If the disk is mounted and the node runs as %s, run %s as root",
+		strings.Join(dirs, " and "), user, shell.Cite(strings.Join(commands, " && ")))
 }
 
 // onlyRootCanWrite reports whether dir belongs to root, and is not shared with a group as a container's volume is.

@@ -158,9 +158,8 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	})
 	if unaware >= a.Majority {
 		return ask(HighPromise,
-			"A failover may not bring %s back into the quorum, because the other nodes do not report its higher promised epoch to "+
-				"NameNodes. "+
-				"When can you afford HDFS downtime?",
+			"A failover may not bring %s back into the quorum, "+
+				"because the other nodes do not report its higher promised epoch to NameNodes. When can you afford HDFS downtime?",
 			node.Address)
 	}
 	active, _ := a.onlyActive()
@@ -199,8 +198,8 @@ func (a adviser) activate() Advice {
 			"Were those edits dropped on purpose, and which NameNode was active last?", a.ReplacedUpTo())
 	case len(standbys) > 0 && standbys[0].AutomaticFailover:
 		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + zkfcUnit,
-			Note: "if the ZKFC is already running, check its log and ZooKeeper. Start the other ZKFCs when 'journalnode status' exits " +
-				"with 0"})
+			Note: "if the ZKFC is already running, check its log and ZooKeeper. " +
+				"Start the other ZKFCs when 'journalnode status' exits with 0"})
 	case len(standbys) > 0:
 		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
 	case len(starting) > 0:

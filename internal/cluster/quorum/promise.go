@@ -49,8 +49,8 @@ func PromiseRemedy(promised, writer storage.Epoch, o Others) string {
 	reporting := 1 + count(o.Answers, func(n Node) bool { return n.ReportedPromise >= promised })
 	switch {
 	case !ShouldRelayPromise(writer, promised):
-		return text + ". The promised epoch is too high to come from a NameNode, but the next active NameNode may adopt it: " +
-			"see " + PromiseSection
+		return text + ". The promised epoch is too high to come from a NameNode, " +
+			"but the next active NameNode may adopt it: see " + PromiseSection
 	case reporting > o.Nodes-Majority(o.Nodes):
 		return text + ", but a failover does: 'journalnode status' has the steps"
 	}

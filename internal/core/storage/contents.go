@@ -42,8 +42,8 @@ type RecordFile struct {
 }
 
 // ErrInterrupted is wrapped by the error of View.Contents if a start has to complete or undo something first.
-var ErrInterrupted = errors.New("is in the middle of an upgrade, rollback or format, which the JournalNode completes or undoes when it " +
-	"next starts")
+var ErrInterrupted = errors.New("is in the middle of an upgrade, rollback or format, " +
+	"which the JournalNode completes or undoes when it next starts")
 
 // Contents reads the directory for an operator's command. It returns an error only if the directory as a whole cannot be judged; the errors
 // of single files are in the result.
@@ -122,8 +122,8 @@ func (v View) Examine() (e Examined) {
 	case state == diskNotFormatted:
 		e.Problems = []error{v.lostVersion()}
 	case state != diskNormal:
-		e.Problems = []error{fmt.Errorf("%s is in the middle of an upgrade or rollback, which the JournalNode completes or undoes when "+
-			"it next starts", v.root)}
+		e.Problems = []error{fmt.Errorf("%s is in the middle of an upgrade or rollback, "+
+			"which the JournalNode completes or undoes when it next starts", v.root)}
 	default:
 		c := v.read()
 		numbers := cmp.Or(c.PromisedErr, c.WriterErr, c.CommittedErr, v.checkAbove(c.Promised, c.Writer))
