@@ -2,6 +2,7 @@ package remedy
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"slices"
 
@@ -25,6 +26,11 @@ func moveAside(segment string) nodeRemedy {
 		move := "mv " + inCurrent(dir, segment) + " " + inCurrent(dir, segment+".overlap")
 		return fault.Remedy{Command: asOwner(shell.Quote(dir), move), Stopped: true}
 	}
+}
+
+// showDisk shows which file system the edits directory is on, and thus whether its disk is mounted.
+func showDisk(dir string) fault.Remedy {
+	return fault.Remedy{Command: "df " + shell.Quote(path.Dir(dir))}
 }
 
 func inCurrent(dir, name string) string {
@@ -130,13 +136,14 @@ func (a adviser) forUnformatted(nodes []diagnose.Node) Advice {
 			return join
 		})
 	}
-	formatted := a.Select(func(n diagnose.Node) bool { return n.Formatted && !n.HasFaultKind(fault.Emptied, fault.Unformatted) })
+	formatted := a.Select(func(n diagnose.Node) bool { return n.Formatted && !lacksJournal(n) })
 	if len(formatted) >= a.Majority {
 		return a.forNodes(formatted)
 	}
-	showDisk := func(dir string) fault.Remedy { return fault.Remedy{Command: "df " + shell.Quote(path.Dir(dir))} }
 	return a.onNodes(nodes, showDisk).thenAsk(Reinitialize, "Are the disks only unmounted, or is the journal new or permanently lost?")
 }
+
+func lacksJournal(n diagnose.Node) bool { return n.HasFaultKind(fault.Emptied, fault.Unformatted) }
 
 func votesWithEdits(n diagnose.Node) bool { return n.VotingState() == quorum.VotesWithEdits }
 
@@ -174,15 +181,18 @@ func (a adviser) forWipedMajority() Advice {
 	if best.Segment > 0 || (isEarly && someRepaired) {
 		return a.finishRepair(best)
 	}
-	acceptLoss := ""
-	if a.VoteRemedyFor(best) == quorum.FindEdits { // allow-vote refuses without --accept-loss.
-		acceptLoss = " The nodes that do take part in failovers are empty: do you accept the loss of any later edits that are in no " +
-			"NameNode's directory?"
+	question := fmt.Sprintf("No NameNode can become active until %s is allowed to vote (take part in failovers). "+
+		"The nodes' edit logs end at txid %d, and later edits may have been acknowledged. "+
+		"Are the old directories permanently lost, and which NameNode was active last?",
+		best.Address, slices.MaxFunc(a.Nodes, byLastTxID).Last)
+	unformatted := a.Select(lacksJournal)
+	if len(unformatted) > 0 {
+		question += " An unformatted node may still have those edits on a disk that is not mounted."
 	}
-	return ask(LostDisks, "No NameNode can become active until %s is allowed to vote (take part in failovers). "+
-		"The nodes' edit logs end at txid %d, and later edits may have "+
-		"been acknowledged. Are the old directories permanently lost, and which NameNode was active last?%s",
-		best.Address, slices.MaxFunc(a.Nodes, byLastTxID).Last, acceptLoss)
+	if a.Count(votesWithEdits) == 0 { // allow-vote refuses without --accept-loss.
+		question += " No node that votes has any edits: do you accept the loss of any later edits that are in no NameNode's directory?"
+	}
+	return a.onNodes(unformatted, showDisk).thenAsk(LostDisks, "%s", question)
 }
 
 func byLastTxID(x, y diagnose.Node) int { return cmp.Compare(x.Last, y.Last) }
