@@ -149,6 +149,21 @@ func TestAdvice_RestartedSurvivor(t *testing.T) {
 	})
 }
 
+// TestAdvice_NoNodeVotes: if one node is not formatted and the others have nothing but finalized segments, following the
+// advice of status recovers all edits.
+func TestAdvice_NoNodeVotes(t *testing.T) {
+	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator.Operator) {
+		o.FailOverAndWork()
+		o.KillNameNodes()
+		o.LoseDisks(o.Journals[nodeset.NodeA])
+		o.WhileStopped(o.Journals[1:], func(current string) {
+			harness.Exec(t, "find", filepath.Dir(current), "-type", "f", "!", "-name", "VERSION", "!", "-name", "edits_0*", "-delete")
+		})
+		o.FollowAdvice()
+		o.RequireAsked(remedy.LostDisks)
+	})
+}
+
 // TestAdvice_InitializeAgain: if all disks are lost after a failover, the manual's procedure for reinitializing the
 // journal preserves all edits.
 func TestAdvice_InitializeAgain(t *testing.T) {
