@@ -79,7 +79,7 @@ func TestBackup_SecureToHDFS(t *testing.T) {
 			for i in 1 2 3; do journalnode backup $all $target & done; wait
 			journalnode backup $all $target
 			HADOOP_CONF_DIR= journalnode restore --dry-run --target-config client-conf hdfs://ns1/saved
-			journalnode restore --yes --to latest $all $target restored | grep 'continues the backup'
+			journalnode restore --yes --to latest $all $target restored | grep 'continues where the backup ends'
 			for f in $(ls restored/current/edits_* | head -n -1) restored/current/fsimage_*; do cmp $f nn1/name/current/${f##*/}; done
 			diff <(sort restored/current/VERSION) <(grep -v '^#' nn1/name/current/VERSION | sort)
 			(KRB5CCNAME=FILE:none journalnode backup $all local || test $? = 2) | grep 'run kinit'`
