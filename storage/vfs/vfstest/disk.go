@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -196,12 +197,31 @@ func (d *Disk) unmount(flags int) {
 	}
 }
 
+// unmountEverywhere unmounts the file system and waits until it has released the device. Each mount namespace that
+// another test has created in the meantime has a copy of the mount, which would keep the file system and its cache alive.
+func (d *Disk) unmountEverywhere() {
+	d.T.Helper()
+	mounts := slices.Clone(d.mounts)
+	d.unmount(0)
+	for _, dir := range mounts { // Removing a mount point detaches the copies.
+		d.must(errors.Join(os.Remove(dir), os.Mkdir(dir, 0o755)))
+	}
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+		device, err := os.OpenFile(d.device, os.O_RDONLY|os.O_EXCL, 0)
+		if !errors.Is(err, unix.EBUSY) || time.Now().After(deadline) {
+			d.must(err)
+			d.must(device.Close())
+			return
+		}
+	}
+}
+
 // Remount unmounts and remounts the file system to drop its cached data. The file system must not be in use.
 //
 // Deprecated: gojn's tests no longer use it.
 func (d *Disk) Remount() {
 	d.T.Helper()
-	d.unmount(0)
+	d.unmountEverywhere()
 	d.mount()
 }
 
@@ -209,7 +229,7 @@ func (d *Disk) Remount() {
 // was taken. The file system must not be in use.
 func (d *Disk) PowerCut(image []byte) {
 	d.T.Helper()
-	d.unmount(0)
+	d.unmountEverywhere()
 	_, err := d.Backing.WriteAt(image, 0)
 	d.must(err)
 	d.mount()
