@@ -38,7 +38,8 @@ var scopes = []scope{
 	{files: `compat-tests/bench/.*`, affects: only(`fixtures|figures`)},
 	{files: `compat-tests/demo/.*`, affects: only(`fixtures|newcomer`)},
 	{files: `compat-tests/suites/.*`, affects: only(`fixtures|suites-.*`)},
-	{files: `compat-tests/.*`, affects: only(noParts)}, // A topic's directory affects only its own part.
+	{files: `compat-tests/.*`, affects: only(noParts)},           // A topic's directory affects only its own part.
+	{files: `storage/vfs/vfstest/.*`, affects: only(`go|disks`)}, // Only tests import it.
 	{files: `sim-tests/.*`, affects: only(`judge`)},
 	{files: `\.ci/.*|\.golangci\.yml|internal/tools/long/.*`, affects: only(noParts)}, // CI tests these in full.
 	{files: `crash-tests/.*|internal/tools/mutants/.*|.*_test\.go`, affects: only(`go`)},
