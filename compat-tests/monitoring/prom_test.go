@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
@@ -27,8 +28,12 @@ func TestProm_MatchesJava(t *testing.T) {
 			exerciseNode(t, ctx, j, true)
 		}
 		got, want := scrapeProm(t, ctx, ours), scrapeProm(t, ctx, java)
-		if len(want) < 200 {
-			t.Errorf("Java's node shows only %d metrics", len(want))
+		// While the queue of its sink is full, Java answers with an older snapshot, which may be empty.
+		for deadline := time.Now().Add(time.Minute); len(want) < 200; want = scrapeProm(t, ctx, java) {
+			if time.Now().After(deadline) {
+				t.Fatalf("Java's node shows only %d metrics", len(want))
+			}
+			time.Sleep(time.Second)
 		}
 		for name, java := range want {
 			if strings.HasPrefix(name, "jvm_metrics_gc_count_") || strings.HasPrefix(name, "jvm_metrics_gc_time_millis_") {
