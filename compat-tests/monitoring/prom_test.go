@@ -14,6 +14,7 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/poll"
 )
 
 // TestProm_MatchesJava: after the same calls, gojn's /prom contains each metric of the Java JournalNode, with the same
@@ -27,13 +28,14 @@ func TestProm_MatchesJava(t *testing.T) {
 			check(t, j.Start(ctx))
 			exerciseNode(t, ctx, j, true)
 		}
-		got, want := scrapeProm(t, ctx, ours), scrapeProm(t, ctx, java)
+		got := scrapeProm(t, ctx, ours)
+		var want map[string]*dto.MetricFamily
 		// While the queue of its sink is full, Java answers with an older snapshot, which may be empty.
-		for deadline := time.Now().Add(time.Minute); len(want) < 200; want = scrapeProm(t, ctx, java) {
-			if time.Now().After(deadline) {
-				t.Fatalf("Java's node shows only %d metrics", len(want))
-			}
-			time.Sleep(time.Second)
+		if !poll.Until(ctx, time.Minute, time.Second, func() bool {
+			want = scrapeProm(t, ctx, java)
+			return len(want) >= 200
+		}) {
+			t.Fatalf("Java's node shows only %d metrics", len(want))
 		}
 		for name, java := range want {
 			if strings.HasPrefix(name, "jvm_metrics_gc_count_") || strings.HasPrefix(name, "jvm_metrics_gc_time_millis_") {
