@@ -10,7 +10,7 @@ cat >"$dir/init" <<END
 #!/bin/sh
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR=/run COMPAT=required
 mount -t proc proc /proc && mount -t sysfs sysfs /sys && mount -t tmpfs tmpfs /run &&
-  mkdir /run/lib && ln -s /usr/lib/uml/modules /run/lib/modules && modprobe -d /run -a loop crc32_generic f2fs &&
+  mkdir /run/lib && ln -s /usr/lib/uml/modules /run/lib/modules && modprobe -d /run -a loop crypto-crc32 f2fs &&
   "$dir/journal.test" -test.v -test.run '^TestBlockDeviceThatRefusesWrites\$/^f2fs\$' &&
   "$dir/fulldisk.test" -test.v -test.run '^TestPromisesOnFullFileSystems\$/^f2fs\$' &&
   echo 'f2fs is in order'

@@ -42,7 +42,7 @@ var scopes = []scope{
 	{files: `storage/vfs/vfstest/.*`, affects: only(`go|disks`)}, // Only tests import it.
 	{files: `sim-tests/.*`, affects: only(`judge`)},
 	{files: `\.ci/.*|\.golangci\.yml|internal/tools/long/.*`, affects: only(noParts)}, // CI tests these in full.
-	{files: `crash-tests/.*|internal/tools/mutants/.*|.*_test\.go`, affects: only(`go`)},
+	{files: `crash-tests/.*|scripts/f2fs-test\.sh|internal/tools/mutants/.*|.*_test\.go`, affects: only(`go`)},
 }
 
 func matches(pattern, text string) bool {
