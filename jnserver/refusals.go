@@ -128,8 +128,8 @@ func (n *Node) remedy(jid, host string, req any, err error) (string, *writerProb
 		return "repair that file or directory, or give the JournalNode's user access to it; a restart is not needed",
 			&writerProblem{fileErr: err}
 	case javaerr.ClassOf(err) == javaerr.JournalNotFormatted:
-		return "in a new cluster, format the journal (hdfs namenode -initializeSharedEdits); " +
-			"otherwise this node has lost its data: follow the steps from 'journalnode status'", &writerProblem{unformatted: true}
+		return "either the cluster is new, or this node has lost its data: follow the steps from 'journalnode status'",
+			&writerProblem{unformatted: true}
 	case isNewEpoch && j != nil && j.Snapshot().Formatted():
 		requested := storageInfo(newEpoch.GetNsInfo().GetStorageInfo())
 		if journal.CheckNamespace("", j.Snapshot().Info, requested) == nil {

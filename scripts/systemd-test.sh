@@ -317,7 +317,7 @@ withheld_vote() {
 
   inside gojn-switch to-gojn --no-check
   before=$(pid)
-  expect "the way back is refused" "*$edits/ns2 does not vote*nothing was changed*--roll*--accept-loss*code 1" switch to-java
+  expect "the way back is refused" "*$edits/ns2 does not vote*nothing was changed*--roll*journalnode status*code 1" switch to-java
   expect "before gojn is stopped" "active running $before" running_pid
   inside chmod -x /usr/local/bin/journalnode
   expect "also if nothing can name the directories" "*cannot name its edits directories*code 1" switch to-java

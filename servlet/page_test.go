@@ -254,3 +254,35 @@ func TestPage_DiskFullSoon(t *testing.T) {
 		}
 	}
 }
+
+// TestPage_LastingGap: the headline warns of a gap unless the node is about to fill it.
+func TestPage_LastingGap(t *testing.T) {
+	finalized := servlet.SegmentRange{State: servlet.Finalized, First: 1, Last: 5, Segments: 1}
+	missing := servlet.SegmentRange{State: servlet.Missing, First: 6, Last: 10}
+	open := servlet.SegmentRange{State: servlet.InProgress, First: 11, Last: 15, Segments: 1}
+	newGap := []servlet.SegmentRange{finalized, missing, open}
+	before, after := pageTime.Add(-time.Second), pageTime.Add(time.Second)
+	for name, c := range map[string]struct {
+		segments []servlet.SegmentRange
+		sync     *servlet.Sync
+		warns    bool
+	}{
+		"no node has the edits":       {newGap, &servlet.Sync{LastRound: &after}, true},
+		"downloads are disabled":      {newGap, nil, true},
+		"an old gap, and a new roll":  {[]servlet.SegmentRange{missing, finalized, open}, &servlet.Sync{LastRound: &before}, true},
+		"the node has just started":   {newGap, &servlet.Sync{}, false},
+		"the node has just rejoined":  {newGap, &servlet.Sync{LastRound: &before}, false},
+		"the node is downloading":     {newGap, &servlet.Sync{LastRound: &after, MissingSegments: 1}, false},
+		"the node waits for a commit": {newGap, &servlet.Sync{LastRound: &after, WaitingSegments: 1}, false},
+		"the node only lags":          {[]servlet.SegmentRange{finalized, missing}, nil, false},
+	} {
+		p, j := emptyPage(), goodJournal("ns1")
+		j.details.Segments = c.segments
+		j.health.Sync = c.sync
+		j.health.WritingSince = pageTime
+		addJournal(&p, j)
+		if text := textOf(t, get(t, servePage(t, p)+"/").body); strings.Contains(text, "quorum, but edits are missing") != c.warns {
+			t.Errorf("%s: %s", name, text)
+		}
+	}
+}

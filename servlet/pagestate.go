@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/extension/fetch"
 	"gojn/internal/extension/formatcopy"
 )
 
@@ -58,6 +59,9 @@ func newJournalState(p Page, h JournalHealth) journalState {
 	case s.details.quorumWarning() != "":
 		s.summary = s.details.quorumWarning()
 		s.severity = severityAlarm
+	case s.details.hasLastingGap(h):
+		s.summary = "segments are missing"
+		s.severity = severityAlarm
 	case missing:
 		s.summary = "segments are missing"
 		s.severity = severityNotice
@@ -72,6 +76,21 @@ func newJournalState(p Page, h JournalHealth) journalState {
 		s.summary = "no NameNode is writing"
 	}
 	return s
+}
+
+// hasLastingGap reports whether edits are missing before the newest segment, and the node is not about to download them. That is
+// the case if no node has them, or if downloads are disabled.
+func (j PageJournal) hasLastingGap(h JournalHealth) bool {
+	gap := slices.IndexFunc(j.Segments, func(r SegmentRange) bool { return r.State == Missing })
+	newest := len(j.Segments) - 1
+	if gap < 0 || gap == newest {
+		return false
+	}
+	if h.Sync == nil {
+		return true
+	}
+	precedesOpen := gap == newest-1 && j.Segments[newest].State == InProgress
+	return h.Sync.MissingSegments+h.Sync.WaitingSegments == 0 && !fetch.RoundIsPending(h.Sync.LastRound, h.WritingSince, precedesOpen)
 }
 
 // quorumWarning returns a warning if so many peers are unavailable that the journal has no node to spare or has lost

@@ -159,9 +159,13 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 		}
 	}
 	if warning != "" {
-		return headline + ", " + warning, reason, true
+		headline += ", " + warning
 	}
-	return headline, reason, false
+	if slices.ContainsFunc(journals, func(h JournalHealth) bool { return !h.Unused && p.Journals[h.JournalID].hasLastingGap(h) }) {
+		return headline + ", but edits are missing",
+			"This node is not downloading them, and the other nodes may lack them too. Run 'journalnode status'.", true
+	}
+	return headline, reason, warning != ""
 }
 
 func nodeFacts(p Page, now time.Time) []fact {

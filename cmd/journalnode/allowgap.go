@@ -21,8 +21,8 @@ A JournalNode rejects a NameNode that appears to have applied edits that were di
 a log segment at txid TXID: the log ends at ...". Use this command only if that NameNode's namespace is the correct one, for example after
 the JournalNodes were restored from a snapshot. If the NameNode has missed a rollback or a format, ALL EDITS SINCE THEN ARE LOST.
 
-Run the command on each JournalNode host or in its container, as root or the node's user, while the node is running. Then make the
-NameNode active, and follow 'journalnode status': it must save its namespace, because no other NameNode can read past the gap.
+First run 'journalnode status', which refers to the steps before and after this command. Run the command on each JournalNode host or in
+its container, as root or the node's user, while the node is running. It warns if a NameNode is writing, or if no node has refused TXID.
 
 The permission is for this txid only, and survives failed attempts to become active. It expires when the txid is committed, when a segment
 starts at another txid, at a rollback or format, and when the node stops. The exit code is 0 if the node has the permission, and 2 if not.`,
@@ -40,9 +40,13 @@ func allowGap(t *tool) error {
 	if err != nil || first < 1 {
 		return fmt.Errorf("%q is not a txid", t.positional[1])
 	}
+	cluster := clusterOf(t.ctx, t.conf, t.positional[0])
 	_, root, err := ownLocalJournal(t.Context, t.conf, t.positional[0])
 	if err != nil {
 		return err
+	}
+	for _, warning := range allowvote.DoubtsAboutGap(t.ctx, cluster, storage.TxID(first)) {
+		t.notef("warning: %s", warning)
 	}
 	if err := allowvote.AllowGap(root, storage.TxID(first)); err != nil {
 		return err

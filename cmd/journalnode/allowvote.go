@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/allowvote"
 	"gojn/internal/admin/owner"
 	"gojn/internal/base/logging"
@@ -30,10 +32,10 @@ not vote: it takes no part in failovers. /health shows this as voteError. This c
 or in its container, as root or as the JournalNode user. The node may be running.
 
 Usually the node votes again as soon as a NameNode starts a log segment on it. You need the command only if too few nodes vote to form a
-majority, for example after growing from one node to three, and only on as many nodes as it takes to reach a majority.
+majority. Use it only on the node that 'journalnode status' names, or when you grow from one node to three.
 
 The command queries the other JournalNodes in dfs.namenode.shared.edits.dir. It refuses if a NameNode could then become active without
-acknowledged edits, or if it cannot rule that out.`,
+acknowledged edits, or if it cannot rule that out. If most nodes may have lost edits, it also refuses while a ZKFC is running.`,
 		Args: true,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "accept-loss",
@@ -69,12 +71,23 @@ func grantVote(c *cli.Context) (string, error) {
 		return "", unknownArgument(c.Command, args.positional[1])
 	}
 	note := fmt.Sprintf("%s %s: %s", time.Now().UTC().Format(time.RFC3339), currentUser(), reason)
+	cluster := clusterOf(c.Context, args.conf, args.positional[0])
 	settings, root, err := ownLocalJournal(c, args.conf, args.positional[0])
 	if err != nil {
 		return "", err
 	}
-	request := allowvote.Request{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss")}
+	request := allowvote.Request{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss"), Cluster: cluster}
 	return allowvote.Grant(settings, request, logging.NewLogger(c.App.ErrWriter))
+}
+
+// clusterOf returns a client for the nodes and NameNodes of journal jid, or nil if the site files do not list that journal. Call
+// it before ownLocalJournal, because it may need root's rights to read the keystores.
+func clusterOf(ctx context.Context, conf hadoopconf.Options, jid string) *admin.Cluster {
+	cluster, err := admin.Open(ctx, admin.Options{Conf: conf, Journals: []string{jid}, Timeout: 5 * time.Second})
+	if err != nil {
+		return nil
+	}
+	return cluster
 }
 
 // ownLocalJournal returns the settings of the local JournalNode and the directory in which it stores journal jid. It

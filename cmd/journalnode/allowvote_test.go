@@ -59,7 +59,7 @@ func TestAllowVote(t *testing.T) {
 
 	code, output := runAllowVote(t, "--config", conf, "--accept-loss=false", "--reason=the cluster is new", "ns1")
 	if code != 1 || !strings.Contains(output, "cannot get the state of the other nodes") || !strings.Contains(output, "set dfs.namenode.shared.edits.dir") ||
-		!strings.Contains(output, "--accept-loss") {
+		strings.Contains(output, "--accept-loss") {
 		t.Fatalf("without a list of the nodes: code %d, %q", code, output)
 	}
 	code, output = runAllowVote(t, "--config", conf, "--accept-loss", "--reason=the cluster is new", "ns1")
@@ -179,8 +179,8 @@ func TestAllowVoteOneToThree(t *testing.T) {
 	third.start()
 	third.log.Await(t, third.done, 1, "the journal was formatted with another node's storage info")
 	for _, m := range nodes[1:] {
-		m.log.Await(t, m.done, 1, "the journal does not vote", "remedy=", "allow-vote --reason TEXT ns1")
-		if votes, output := m.acceptsNewEpoch(); votes || !strings.Contains(output, "allow-vote --reason TEXT ns1") {
+		m.log.Await(t, m.done, 1, "the journal does not vote", "remedy=", "retained their edits are not a majority")
+		if votes, output := m.acceptsNewEpoch(); votes || !strings.Contains(output, "retained their edits are not a majority") {
 			t.Errorf("%s: votes: %t, %q", m.rpc, votes, output)
 		}
 	}

@@ -118,6 +118,7 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		HistoryOf:  t.String("history-of"),
 		Progress:   t.progress("segments"),
 		Show:       func(r fsck.Report) { printPlan(t, r) },
+		Warn:       func(text string) { t.notef("warning: %s", text) },
 	}
 	for _, path := range t.StringSlice("from") {
 		source, err := openRepairSource(t, path, roots[0])

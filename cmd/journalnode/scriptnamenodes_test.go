@@ -23,20 +23,27 @@ import (
 //	namenodes new N    after "nodes new", configure nn1 ... without starting them; $NN1 ... are their RPC addresses
 //	namenodes ID STATE [safemode] [stalled] [txid=N] [segment=N] [checkpoint=N] [age=DURATION] [cluster=ID]
 //	    [list=NODE;...] [names=NODE;...]
+//	namenodes new N zkfc      the same with automatic failover
+//	namenodes zkfc ID start|stop
 //
 // STATE is a state of nodetest.NameNodeBeans, "down", or "noweb" for an active NameNode with only its RPC port open.
 // The age option sets the age of the last checkpoint. A stalled standby has periods of 0, and has applied nothing for an hour.
 type scriptNameNodes map[string]*scriptNameNode
 
 type scriptNameNode struct {
-	rpc, web string
-	stops    []func() error
+	rpc, web, zkfc string
+	stops          []func() error
+	zkfcListener   net.Listener
 }
 
 func nameNodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 	all := ts.Value("namenodes").(scriptNameNodes)
 	if args[0] == "new" {
-		all.configure(ts, mustAtoi(ts, args[1]))
+		all.configure(ts, mustAtoi(ts, args[1]), len(args) > 2)
+		return
+	}
+	if args[0] == "zkfc" {
+		all[args[1]].controlZKFC(ts, args[2])
 		return
 	}
 	beans := nodetest.NameNodeBeans{State: args[1], CheckpointTime: time.Now(), ClusterID: "CID-test"}
@@ -128,7 +135,17 @@ func (n *scriptNameNode) stop() {
 	n.stops = nil
 }
 
-func (all scriptNameNodes) configure(ts *testscript.TestScript, count int) {
+func (n *scriptNameNode) controlZKFC(ts *testscript.TestScript, verb string) {
+	if verb == "stop" {
+		ts.Check(n.zkfcListener.Close())
+		return
+	}
+	l := listenAt(ts, n.zkfc)
+	ts.Defer(func() { _ = l.Close() })
+	n.zkfcListener = l
+}
+
+func (all scriptNameNodes) configure(ts *testscript.TestScript, count int, automaticFailover bool) {
 	s := ts.Value("nodes").(*scriptNodes)
 	keys := map[string]string{"dfs.nameservices": "ns1"}
 	var ids []string
@@ -136,6 +153,11 @@ func (all scriptNameNodes) configure(ts *testscript.TestScript, count int) {
 		id, n := fmt.Sprint("nn", i+1), &scriptNameNode{rpc: nodetest.FreePort(s.t), web: nodetest.FreePort(s.t)}
 		all[id], ids = n, append(ids, id)
 		keys["dfs.namenode.rpc-address.ns1."+id], keys["dfs.namenode.http-address.ns1."+id] = n.rpc, n.web
+		if automaticFailover {
+			n.zkfc = nodetest.FreePort(s.t)
+			keys["dfs.ha.automatic-failover.enabled"] = "true"
+			_, keys["dfs.ha.zkfc.port.ns1."+id], _ = net.SplitHostPort(n.zkfc)
+		}
 		ts.Setenv(strings.ToUpper(id), n.rpc)
 		ts.Defer(n.stop)
 	}

@@ -79,7 +79,7 @@ func printCauses(t *tool, s status.Status) {
 		t.linef("  %s", line)
 	}
 	for _, n := range s.Nodes {
-		if len(n.Problems) > 0 {
+		if len(n.Problems) > 1 || (len(n.Problems) == 1 && !s.IsNew()) {
 			t.linef("  %s: %s", n.Address, describeFaults(n.Faults))
 		}
 	}
@@ -105,6 +105,9 @@ func describeFaults(faults fault.List) string {
 }
 
 func quorumSummary(s status.Status) string {
+	if s.IsNew() {
+		return "the journal is not formatted on any node, as in a new cluster"
+	}
 	inQuorum := s.InQuorum()
 	dependable := s.Dependable()
 	text := fmt.Sprintf("%d of %d nodes receive the active NameNode's edits", inQuorum, len(s.Nodes))

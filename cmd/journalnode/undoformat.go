@@ -21,8 +21,8 @@ func undoFormatCommand() *cli.Command {
    [--config DIR]
 
 After a format, a node keeps a copy of the old journal for a week, or until the space is needed. To restore that journal, stop all
-NameNodes. Then, on one node at a time: stop the node, run this command there as root or the node's user, and start the node. The command
-says on which nodes it must still be run, and what the NameNodes need.
+ZKFCs and NameNodes. Then, on one node at a time: stop the node, run this command there as root or the node's user, and start the node.
+The command says on which nodes it must still be run. Afterwards, run 'journalnode status'.
 
 The command refuses unless a majority of the nodes has the old journal or a copy. It keeps the journal that it replaces, and lowers no
 promised epoch. A node without a copy then takes no part in failovers until a NameNode writes to it again. The exit code is 0 if this node

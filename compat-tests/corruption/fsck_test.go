@@ -67,7 +67,7 @@ func TestFsck_RepairsQuorum(t *testing.T) {
 		c.Start(nodeset.NodeC)
 		c.fsck(nodeset.NodeC, 1, "lost committed edits; the edits are on "+c.Nodes[nodeset.NodeC].RPC)
 		c.repair(nodeset.NodeA, 0, "keep this node out of failovers")
-		c.repair(nodeset.NodeB, 0, "start a NameNode")
+		c.repair(nodeset.NodeB, 0, "take part in failovers again")
 		c.takeOverWithAllEdits()
 
 		c.roll()
@@ -86,7 +86,7 @@ func TestFsck_RepairsQuorum(t *testing.T) {
 		c.Start(c.All()...)
 		c.fsck(nodeset.NodeC, 1, `was reverted.*\n.*DO NOT START A NAMENODE`)
 		c.repair(nodeset.NodeA, 0, "keep this node out of failovers", "--went-back")
-		c.repair(nodeset.NodeB, 0, "start a NameNode", "--went-back")
+		c.repair(nodeset.NodeB, 0, "take part in failovers again", "--went-back")
 		c.takeOverWithAllEdits()
 
 		c.roll()
@@ -102,7 +102,7 @@ func TestFsck_RepairsQuorum(t *testing.T) {
 		c.repair(nodeset.NodeB, 1, "may have more edits")
 		c.repair(nodeset.NodeC, 0, "take part in failovers again")
 		c.fsck(nodeset.NodeC, 1, "may have lost data")
-		c.repair(nodeset.NodeA, 0, "start a NameNode")
+		c.repair(nodeset.NodeA, 0, "take part in failovers again")
 		c.fsck(nodeset.NodeC, 0, "in order")
 		c.takeOverWithAllEdits()
 

@@ -227,6 +227,7 @@ func TestTroubleshooting_AllSections(t *testing.T) {
 		verified = append(verified, n.name)
 	}
 	verified = append(verified, samplesVerifiedElsewhere...)
+	verified = append(verified, "active-ahead")               // TestAdvice_RevertedUnderIdleNameNode
 	verified = append(verified, "refused")                    // TestAdvice_RefusedStart
 	verified = append(verified, "dead-active", "cannot-read") // TestStatus_DeadActive, TestStatus_StandbyCannotRead
 	slices.Sort(shown)

@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
@@ -37,6 +39,16 @@ const (
 	NameNodeUnknown  NameNodeState = "unknown"  // for example after a timeout, a DNS failure or denied access
 )
 
+// A ZKFCState is what a connection to a ZKFC's port has shown. It is empty if the port was not probed.
+type ZKFCState string
+
+// The states of a ZKFC.
+const (
+	ZKFCRunning ZKFCState = "running" // the port accepts connections
+	ZKFCStopped ZKFCState = "stopped" // the port refuses connections
+	ZKFCHidden  ZKFCState = "hidden"  // the port cannot be reached, as behind a firewall or on a dead machine
+)
+
 // A NameNode describes a configured NameNode and, once it has been queried, its state.
 type NameNode struct {
 	ID          string `json:"id"` // empty without HA
@@ -48,10 +60,10 @@ type NameNode struct {
 	State NameNodeState `json:"state"`
 	// AutomaticFailover is set if the site files leave the choice of the active NameNode to the ZKFCs.
 	AutomaticFailover bool `json:"-"`
-	// ZKFCAddress is the RPC address of its ZKFC, if AutomaticFailover is set. PollNameNodes sets ZKFCDown if that port
-	// refuses connections.
-	ZKFCAddress string `json:"-"`
-	ZKFCDown    bool   `json:"-"`
+	// ZKFCAddress is the RPC address of its ZKFC, if AutomaticFailover is set. PollNameNodes probes that port and sets ZKFC,
+	// except for an observer.
+	ZKFCAddress string    `json:"-"`
+	ZKFC        ZKFCState `json:"-"`
 	// Listens is set if the RPC port accepted a connection.
 	Listens bool `json:"-"`
 	// Unreachable is set if its state is unknown because its machine or process does not respond at all.
@@ -177,13 +189,18 @@ func (c *Cluster) probePort(ctx context.Context, address string) (netip.Addr, er
 	return tcp.AddrPort().Addr().Unmap(), err
 }
 
-// refusesConnections reports whether nothing listens at address. A refusal arrives at once, so it does not wait long for a
+// probeZKFC returns the state of the ZKFC at address. A reachable host responds at once, so it does not wait long for a
 // port that a firewall hides.
-func (c *Cluster) refusesConnections(ctx context.Context, address string) bool {
+func (c *Cluster) probeZKFC(ctx context.Context, address string) ZKFCState {
 	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
-	_, err := c.probePort(ctx, address)
-	return errors.Is(err, syscall.ECONNREFUSED)
+	switch _, err := c.probePort(ctx, address); {
+	case err == nil:
+		return ZKFCRunning
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return ZKFCStopped
+	}
+	return ZKFCHidden
 }
 
 // queryNameNodeDetails fills in the NameNode's safe mode, txids, cluster ID and checkpoint time. It fetches the
@@ -315,4 +332,18 @@ func (n NameNode) IsAt(client string) bool {
 // InState returns the NameNodes that are in one of the states.
 func InState(all []NameNode, states ...NameNodeState) []NameNode {
 	return slices.DeleteFunc(slices.Clone(all), func(n NameNode) bool { return !slices.Contains(states, n.State) })
+}
+
+// WithZKFC returns the NameNodes whose ZKFC is in one of the states.
+func WithZKFC(all []NameNode, states ...ZKFCState) []NameNode {
+	return slices.DeleteFunc(slices.Clone(all), func(n NameNode) bool { return !slices.Contains(states, n.ZKFC) })
+}
+
+// Names returns the names of the NameNodes as an English list, such as "nn1 and nn2".
+func Names(all []NameNode) string {
+	var names []string
+	for _, n := range all {
+		names = append(names, n.Name())
+	}
+	return english.WordSeries(names, "and")
 }

@@ -23,18 +23,18 @@ type OwnList struct {
 	OthersUp int
 }
 
-// PollNameNodes is like QueryNameNodes, but also sets ZKFCDown, OwnList, Segment and Tailer.
+// PollNameNodes is like QueryNameNodes, but also sets ZKFC, OwnList, Segment and Tailer.
 func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode {
 	all := c.QueryNameNodes(ctx, j)
 	ctx, cancel := c.withNameNodeTimeout(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
 	for i, n := range all {
+		if n.AutomaticFailover && n.State != NameNodeObserver {
+			wg.Go(func() { all[i].ZKFC = c.probeZKFC(ctx, n.ZKFCAddress) })
+		}
 		if !n.hasLoaded() {
 			continue
-		}
-		if n.AutomaticFailover && n.State != NameNodeObserver {
-			wg.Go(func() { all[i].ZKFCDown = c.refusesConnections(ctx, n.ZKFCAddress) })
 		}
 		if n.State == NameNodeStandby {
 			wg.Go(func() { all[i].Tailer = c.queryTailer(ctx, n) })

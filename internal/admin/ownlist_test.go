@@ -67,41 +67,41 @@ func TestNameNodeWithOwnList(t *testing.T) {
 	}
 }
 
-// TestZKFCDown: a ZKFC is down only if its NameNode needs one, and its configured port refuses connections.
-func TestZKFCDown(t *testing.T) {
+// TestZKFCState: a ZKFC is probed at its configured port, and only if its NameNode needs one.
+func TestZKFCState(t *testing.T) {
 	const automatic, openPort = "dfs.ha.automatic-failover.enabled true ", "dfs.ha.zkfc.port.ns1.a 8020 "
 	for _, test := range []struct {
 		state, keys string
-		want        bool
+		want        ZKFCState
 	}{
-		{"standby", "", false},
-		{"standby", automatic, true},
-		{"observer", automatic, false},
-		{"active", automatic + openPort, false},
-		{"active", automatic + openPort + "dfs.namenode.servicerpc-address other:8021", true},
+		{"standby", "", ""},
+		{"standby", automatic, ZKFCStopped},
+		{"observer", automatic, ""},
+		{"active", automatic + openPort, ZKFCRunning},
+		{"active", automatic + openPort + "dfs.namenode.servicerpc-address other:8021", ZKFCStopped},
 	} {
 		runWithFakeClock(t, test.state, func(t *testing.T) {
 			c := fakeCluster{noRPC: true, nameNode: nodetest.NameNodeBeans{State: test.state}, keys: strings.Fields(test.keys)}.open(t)
-			if n := c.PollNameNodes(t.Context(), ns1)[0]; n.ZKFCDown != test.want {
+			if n := c.PollNameNodes(t.Context(), ns1)[0]; n.ZKFC != test.want {
 				t.Errorf("%s: %+v", test.keys, n)
 			}
 		})
 	}
 }
 
-// TestZKFCDown_AfterStoppedNameNode: a stopped NameNode does not keep the NameNodes after it in the list from being examined.
-func TestZKFCDown_AfterStoppedNameNode(t *testing.T) {
+// TestZKFCState_StoppedNameNode: the ZKFC of a stopped NameNode is probed too, because systemd may restart the NameNode.
+func TestZKFCState_StoppedNameNode(t *testing.T) {
 	c := fakeCluster{noRPC: true, nameNode: nodetest.NameNodeBeans{State: "active"}, keys: []string{
 		"dfs.ha.automatic-failover.enabled", "true", "dfs.ha.namenodes.ns1", "a,b",
 		"dfs.namenode.rpc-address.ns1.a", "stopped:8020", "dfs.namenode.rpc-address.ns1.b", "nn1:8020"}}.open(t)
-	if all := c.PollNameNodes(t.Context(), ns1); all[0].ZKFCDown || !all[1].ZKFCDown {
+	if all := c.PollNameNodes(t.Context(), ns1); all[0].ZKFC != ZKFCStopped || all[1].ZKFC != ZKFCStopped {
 		t.Errorf("%+v", all)
 	}
 }
 
-// TestRefusesConnections: the probe waits for a refusal from a distant host, but not for a port that a firewall hides.
-func TestRefusesConnections(t *testing.T) {
-	for delay, want := range map[time.Duration]bool{100 * time.Millisecond: true, time.Second: false} {
+// TestProbeZKFC: the probe waits for a refusal from a distant host, but not for a port that a firewall hides.
+func TestProbeZKFC(t *testing.T) {
+	for delay, want := range map[time.Duration]ZKFCState{100 * time.Millisecond: ZKFCStopped, time.Second: ZKFCHidden} {
 		runWithFakeClock(t, delay.String(), func(t *testing.T) {
 			c := Cluster{options: Options{Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 				select {
@@ -111,8 +111,8 @@ func TestRefusesConnections(t *testing.T) {
 					return nil, ctx.Err()
 				}
 			}}}
-			if got := c.refusesConnections(t.Context(), "nn1:8019"); got != want {
-				t.Errorf("%t, want %t", got, want)
+			if got := c.probeZKFC(t.Context(), "nn1:8019"); got != want {
+				t.Errorf("%s, want %s", got, want)
 			}
 		})
 	}

@@ -89,7 +89,7 @@ func TestHealthReportsRequestsForPurgedEdits(t *testing.T) {
 	requestManifest(slow, 11)
 	requestManifest(slow, 11)
 	want("a standby that has fallen behind", 11)
-	if got := n.log.Matching("-bootstrapStandby", "client=127.0.0.1", "from=11", "oldest=21"); len(got) != 1 {
+	if got := n.log.Matching("asks for edits that are purged", "journalnode status", "client=127.0.0.1", "from=11", "oldest=21"); len(got) != 1 {
 		t.Errorf("log:\n%s", n.log.Text())
 	}
 	n.shutdown()

@@ -260,8 +260,8 @@ func (v *dirSurvey) conflicts(other hadoopconf.OtherDir, ids []string) (conflict
 		case presence >= contents.journals[jid]:
 			// Do not advise setting gojn.compat.release, which could switch the node to a copy with an outdated
 			// promised epoch.
-			text := fmt.Sprintf("journal %s is in %s, which gojn uses, and also in %s: stop the node and move the "+
-				"stale copy away, before you change gojn.compat.release or %s",
+			text := fmt.Sprintf("journal %s is in %s, which gojn uses, and also in %s: either copy may have edits "+
+				"that the other lacks. Compare them with 'journalnode edits diff' before you change gojn.compat.release or %s",
 				jid, ownDirs, where, v.settings.DirKey(v.nameservices[jid]))
 			conflicts = append(conflicts, dirConflict{text: text})
 		case presence == journalEmpty:
@@ -301,7 +301,7 @@ func (v *dirSurvey) remedy(other hadoopconf.OtherDir, nameservice string) string
 	}
 	move := fmt.Sprintf("set %s to %s in hdfs-site.xml if that directory is the right one", key, filepath.Clean(other.Dir))
 	if other.MatchesRelease {
-		return move + "; if not, move " + filepath.Clean(other.Dir) + " away"
+		return move + "; if you are sure that it is not, rename " + filepath.Clean(other.Dir) + ", and keep it"
 	}
 	return "set gojn.compat.release to what 'hadoop version' prints, or " + move
 }

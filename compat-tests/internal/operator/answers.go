@@ -48,6 +48,12 @@ func (o *Operator) Answer(section remedy.Section, question, status string) {
 	case remedy.OtherCluster:
 		o.Cite("bootstrap a NameNode that was formatted by mistake")
 		o.keepOnly(o.Other(o.RanOn))
+	case remedy.NotFormatted:
+		o.Cite("If all of them are lost, initialize the journal again.")
+		o.Answer(remedy.Reinitialize, question, status)
+	case remedy.ActiveAhead:
+		o.Cite("take steps 1, 3 and 4 of Most disks were lost without running status in between")
+		o.answerLostDisks("")
 	case remedy.Reinitialize:
 		o.initializeAgain()
 	case remedy.AfterInitialize:
@@ -191,7 +197,8 @@ func (o *Operator) ActivateChosen(n *hadoop.NameNode) {
 }
 
 func (o *Operator) answerLastEdits(question string, again bool) {
-	o.Cite("Stop the NameNodes. Copy that NameNode's dfs.namenode.name.dir to each node that status names")
+	o.Cite("Stop the ZKFCs and the NameNodes. Copy that NameNode's dfs.namenode.name.dir to each node that status names")
+	o.StopZKFCs()
 	o.StopNameNodes()
 	flags := ""
 	if again {

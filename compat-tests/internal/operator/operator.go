@@ -287,12 +287,25 @@ func (o *Operator) BeginRepair() {
 	}
 }
 
+// LeaveZKFCsRunning makes the operator skip the manual's first step, so that only status can have the ZKFCs stopped. Both ZKFCs
+// are started, even if one of them then tries to activate a running standby.
+func (o *Operator) LeaveZKFCsRunning() {
+	o.begun = true
+	o.ResumeControllers()
+	for i := range o.NameNodes {
+		if !harness.IsRunning(o.Controllers[i]) {
+			check(o.T, o.StartController(i))
+		}
+		o.Await("the ZKFC listens", func() bool { return strings.Contains(o.Controllers[i].FullLog(), "IPC Server listener on") })
+	}
+}
+
 // Repair runs the steps that status recommends and makes the decisions that it asks for, until status reports no problem.
 func (o *Operator) Repair() {
 	o.T.Helper()
 	o.BeginRepair()
 	o.Cite("Check again, and repeat step 3 until the exit code is 0.")
-	for range 14 {
+	for range 18 {
 		if o.keptStopped != nil && o.Active() != nil {
 			o.bootstrapPerManual(o.keptStopped)
 		}

@@ -176,6 +176,8 @@ func set(v reflect.Value, text string) {
 		*target = text
 	case *time.Time:
 		*target = now.Add(-must(time.ParseDuration(text)))
+	case **time.Time:
+		*target = new(now.Add(-must(time.ParseDuration(text))))
 	case *time.Duration:
 		*target = must(time.ParseDuration(text))
 	case *storage.Range:

@@ -1,8 +1,8 @@
 // Package allowvote implements the allow-vote and allow-gap commands.
 //
 // A journal that has lost its promised epoch does not vote in failovers. [Grant] lets such a journal on this machine
-// vote again, if the state of the other nodes makes that safe (see quorum.ChooseVoteRemedy). The allow-gap command lets a
-// running node accept a gap in the txids.
+// vote again, if the state of the other nodes and of the ZKFCs makes that safe (see quorum.ChooseVoteRemedy and
+// diagnose.Diagnosis.CheckVote). The allow-gap command lets a running node accept a gap in the txids.
 //
 // The package's tests are in cmd/journalnode and sim-tests.
 package allowvote
@@ -22,7 +22,9 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/remedy"
+	"gojn/internal/admin/status"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
@@ -51,6 +53,8 @@ type Request struct {
 	Note       string
 	AcceptLoss bool
 	Dial       outgoing.Dial // if nil, the default dialer is used
+	// Cluster has the journal as its only one. It is nil if the site files do not list that journal.
+	Cluster *admin.Cluster
 }
 
 // Root returns the directory of journal jid. It fails unless exactly one configured edits directory contains the
@@ -117,14 +121,24 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	}
 	others, atRisk, refusal := checkSafeToVote(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
-		return "", fmt.Errorf("%w. If the other nodes are permanently lost, add --accept-loss (see %s)", refusal, remedy.LostDisks)
+		return "", fmt.Errorf("%w. If the other nodes are permanently lost, see %s", refusal, remedy.LostDisks)
+	}
+	warnings, err := checkNameNodes(r.Cluster, max(newest.Last, newest.First))
+	if err != nil && !r.AcceptLoss {
+		return "", err
+	}
+	if err != nil {
+		warnings = append(warnings, err.Error())
+	}
+	for _, warning := range warnings {
+		log.Warn("edits may be lost", "reason", warning)
 	}
 	p := journal.Permission{Note: r.Note, Promised: others.Highest()}
 	if refusal != nil {
 		p.Note += " (--accept-loss)"
 		log.Warn("edits may be lost", "reason", refusal)
 	}
-	if help, _ := others.VoteRemedy(jid); help == quorum.FindEdits && len(others.Answers) > 0 && !writing {
+	if help, _ := others.VoteRemedy(); help == quorum.FindEdits && len(others.Answers) > 0 && !writing {
 		p.GiveUp = new(max(newest.Last, 0))
 		for _, n := range others.Answers {
 			*p.GiveUp = max(*p.GiveUp, n.Last)
@@ -132,8 +146,28 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	}
 	log.Warn("an operator has allowed the journal to take part in failovers, although its last promised epoch is unknown",
 		"dir", r.Root, "note", p.Note)
-	result = "the journal in " + r.Root + " takes part in failovers from now on" + nextStep + lossWarning(refusal, atRisk)
+	result = "the journal in " + r.Root + " takes part in failovers from now on" + nextStep + lossWarning(refusal, atRisk) +
+		". Unless a NameNode is active, run 'journalnode status' next"
 	return result, allow(p)
+}
+
+// checkNameNodes returns an error if a ZKFC could activate a NameNode that lacks edits once the local node votes, and warnings
+// about what it could not check. The local node's log ends at txid last.
+func checkNameNodes(c *admin.Cluster, last storage.TxID) (warnings []string, err error) {
+	if c == nil {
+		return []string{diagnose.CannotSeeZKFCs}, nil
+	}
+	ctx := context.Background() // Each query has the cluster's timeout.
+	d, err := status.Diagnose(ctx, c, c.Journals[0])
+	if err != nil {
+		return []string{"cannot check that the ZKFCs are stopped: " + err.Error()}, nil //nolint:nilerr // a missing fact is no refusal
+	}
+	self := ""
+	if selves, _ := c.Self(ctx, d.Polls.Now); len(selves) == 1 {
+		self = selves[0].Address
+	}
+	warnings, err = d.CheckVote(self, true)
+	return append(warnings, d.DoubtsAboutVote(self, last)...), err
 }
 
 // sendPermission sends the permission to vote to the running node.
@@ -155,6 +189,20 @@ func AllowGap(root string, first storage.TxID) error {
 	}
 	return fmt.Errorf("%s is not in use by a node that supports allow-gap: start the node, and run the command on its machine or in its "+
 		"container. The Java JournalNode and gojn up to 1.1.0 accept any gap", root)
+}
+
+// DoubtsAboutGap returns warnings if the state of the nodes and NameNodes speaks against a gap before txid first, or is not
+// known. The cluster is as in Request.
+func DoubtsAboutGap(ctx context.Context, c *admin.Cluster, first storage.TxID) []string {
+	const unknown = "cannot check that no other NameNode is writing: "
+	if c == nil {
+		return []string{unknown + "the site files do not list this journal"}
+	}
+	d, err := status.Diagnose(ctx, c, c.Journals[0])
+	if err != nil {
+		return []string{unknown + err.Error()}
+	}
+	return d.DoubtsAboutGap(first)
 }
 
 // callLockOwner calls ask with the process ID recorded in the journal's in_use.lock. It returns daemon.ErrNoSocket if
@@ -228,7 +276,7 @@ func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) 
 		}
 		return quorum.Others{}, nil, fmt.Errorf("cannot get the state of the other nodes: %w", err)
 	}
-	help, instead := voters.VoteRemedy(jid)
+	help, instead := voters.VoteRemedy()
 	if help == quorum.AllowVote {
 		return voters, nil, nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/servlet"
 )
 
@@ -17,7 +18,7 @@ type Diagnosis struct {
 	// Idle is set if no NameNode is writing: most nodes have no segment open, or no NameNode is active.
 	Idle     bool `json:"idle"`
 	Majority int  `json:"majority"`
-	// Causes describe the faults of the journal as a whole, in the order of Findings.
+	// Causes describe the faults of the journal as a whole. Those that endanger edits come first.
 	Causes []string `json:"causes"`
 	// Notes describe facts that are not faults.
 	Notes     []string         `json:"notes"`
@@ -51,7 +52,8 @@ func Journal(s admin.Snapshot) Diagnosis {
 	d.Findings = applyRules(d)
 	d.Notes = d.notes(s.At)
 	d.Transient = d.writerStateChanged()
-	for _, f := range d.Findings {
+	dangersFirst := func(a, b Finding) int { return falseFirst(!a.EndangersEdits, !b.EndangersEdits) }
+	for _, f := range slices.SortedStableFunc(slices.Values(d.Findings), dangersFirst) {
 		if f.Text != "" {
 			d.Causes = append(d.Causes, f.Text)
 		}
@@ -66,6 +68,20 @@ func (d Diagnosis) OK() bool { return len(d.Causes) == 0 && d.Count(Node.hasFaul
 // Has reports whether a finding has one of the causes.
 func (d Diagnosis) Has(causes ...Cause) bool {
 	return slices.ContainsFunc(d.Findings, func(f Finding) bool { return slices.Contains(causes, f.Cause) })
+}
+
+// EndangersEdits reports whether acknowledged edits may be lost when the wrong NameNode becomes active.
+func (d Diagnosis) EndangersEdits() bool {
+	return slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.EndangersEdits })
+}
+
+// LastTxID returns the highest txid on any node.
+func (d Diagnosis) LastTxID() storage.TxID {
+	var last storage.TxID
+	for _, n := range d.Polls.Now.Nodes {
+		last = max(last, n.Last)
+	}
+	return last
 }
 
 // Select returns the nodes for which match returns true.

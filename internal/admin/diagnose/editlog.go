@@ -65,24 +65,24 @@ func findLostEdits(d Diagnosis) []Finding {
 	return []Finding{{Text: describeLoss(loss), Loss: loss, Nodes: d.NodesAt(loss.Nodes...)}}
 }
 
-// loss determines whether a majority lacks committed edits or promised epochs. The edits that the given standbys have
-// applied count as committed. It ignores nodes of another namespace and nodes whose last txid is uncertain. It also
-// ignores nodes that were just formatted, because their committed txid may come from the NameNode that was writing
-// before the format.
-func (d Diagnosis) loss(standbys ...admin.NameNode) quorum.Loss {
+// loss determines whether a majority lacks committed edits or promised epochs. The edits that the given NameNodes have
+// applied count as committed. It ignores nodes of another namespace, nodes whose last txid is uncertain, and the second
+// entry of a node that is listed twice. It also ignores nodes that were just formatted, because their committed txid may
+// come from the NameNode that was writing before the format.
+func (d Diagnosis) loss(nameNodes ...admin.NameNode) quorum.Loss {
 	namespace := d.namespace()
 	relevant := func(q admin.Quorum) []quorum.Node {
 		var answers []quorum.Node
 		for _, n := range q.Nodes {
 			justFormatted := n.Health != nil && n.Health.Replaced != nil && n.Writer == 0
-			if !n.HasOtherNamespace(namespace) && !n.EndUnknown() && !justFormatted {
+			if !n.HasOtherNamespace(namespace) && !n.EndUnknown() && n.SameAs == "" && !justFormatted {
 				answers = append(answers, n.QuorumNode())
 			}
 		}
 		return answers
 	}
 	witnesses := relevant(d.Polls.First)
-	for _, n := range standbys {
+	for _, n := range nameNodes {
 		witnesses = append(witnesses, quorum.Node{Committed: n.LastTxID})
 	}
 	return quorum.DetectLoss(len(d.Polls.Now.Nodes), witnesses, relevant(d.Polls.Now))
@@ -154,6 +154,7 @@ func findHole(d Diagnosis) []Finding {
 	text := "no node has txids " + admin.FormatRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log"
 	active := d.NameNodesIn(admin.NameNodeActive)
 	switch {
+	case len(active) == 0 && findMayLackEdits(d) != nil: // An fsimage does not show which NameNode has the last edits.
 	case len(active) == 0:
 		text += ", but a NameNode whose fsimage includes those txids can start"
 	case active[0].CheckpointTxID < last.Last:
@@ -200,6 +201,11 @@ func (d Diagnosis) intactSegments() []storage.Range {
 	return slices.DeleteFunc(d.Polls.Now.Segments(), func(r storage.Range) bool {
 		return d.Polls.Now.Count(func(n admin.Node) bool { return n.Has(r) && !isCorruptOn(n, r) }) == 0
 	})
+}
+
+// HasOnlyCorruptCopies reports whether all copies of some finalized segment are corrupt.
+func (d Diagnosis) HasOnlyCorruptCopies() bool {
+	return len(d.intactSegments()) < len(d.Polls.Now.Segments())
 }
 
 func isCorruptOn(n admin.Node, segment storage.Range) bool {

@@ -54,6 +54,36 @@ func findStandbyAhead(d Diagnosis) []Finding {
 	return f.describe(aheadFormat+". Either the NameNode has edits that %s, or %s", n.Name(), n.LastTxID, loss.Last, cause, alternative)
 }
 
+// findActiveAhead finds an active NameNode that has edits which a majority lacks. It has not noticed that, because it has
+// been idle since the nodes were reverted. A lone NameNode reads those edits from its own directory when it restarts.
+func findActiveAhead(d Diagnosis) []Finding {
+	if !d.HasSeveralCandidates() || findForeignNameNode(d) != nil {
+		return nil
+	}
+	for _, n := range d.NameNodesIn(admin.NameNodeActive) {
+		if d.isAheadOfJournal(n) {
+			return Finding{NameNode: n, transient: true}.describe("NameNode %s is active at txid %d, but most nodes lack its last edits, "+
+				"as if they were reverted to a snapshot: its directory may have the only copy. Do not fail over", n.Name(), n.LastTxID)
+		}
+	}
+	return nil
+}
+
+// isAheadOfJournal reports whether the journal lacks edits of the active NameNode n. As long as n can write, only the edits before
+// its open segment count, because it does not sync each edit at once.
+func (d Diagnosis) isAheadOfJournal(n admin.NameNode) bool {
+	hasUnfinishedSegment := func(node Node) bool { return node.Segment > 0 }
+	switch {
+	case findSegmentClosed(d) != nil, d.MayBeDeposed(n):
+		return n.LastTxID > d.LastTxID() || d.loss(n).Nodes != nil
+	case n.OwnList != nil: // It may be writing to other nodes.
+		return false
+	case (d.Idle || !d.HasWorkingWriter()) && d.Count(hasUnfinishedSegment) > 0: // It is not merely saving its namespace.
+		return d.loss(n).Nodes != nil
+	}
+	return d.loss(admin.NameNode{LastTxID: n.Segment - 1}).Nodes != nil
+}
+
 // standbyAhead returns the standby or observer that is furthest ahead of a majority of the nodes.
 func (d Diagnosis) standbyAhead() (furthest admin.NameNode, found bool) {
 	now := d.Polls.Now
@@ -156,8 +186,8 @@ func findSegmentClosed(d Diagnosis) []Finding {
 		return nil
 	}
 	f := Finding{NameNode: active[0], transient: true}
-	return f.describe("NameNode %s is active, but %d of %d nodes no longer have its segment open: it will abort at its next edit or roll. "+
-		"No edit is lost", active[0].Name(), closed, len(d.Nodes))
+	return f.describe("NameNode %s is active, but %d of %d nodes no longer have its segment open: it will abort at its next edit or roll",
+		active[0].Name(), closed, len(d.Nodes))
 }
 
 func findUnknownWriter(d Diagnosis) []Finding {
@@ -178,10 +208,16 @@ func findNoActive(d Diagnosis) []Finding {
 	return Finding{transient: hasStandby}.describe("no NameNode is active")
 }
 
+// findNoStandby finds a NameNode that is the only one left. If its state is unknown, it is either active without a standby, or
+// HDFS is down.
 func findNoStandby(d Diagnosis) []Finding {
-	mayBeStandby := d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeStarting, admin.NameNodeUnknown)
-	if len(d.NameNodesIn(admin.NameNodeActive)) != 1 || len(d.NameNodesIn(admin.NameNodeDown)) == 0 || len(mayBeStandby) > 0 {
+	mayBeActive := d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown)
+	standbys := d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeStarting)
+	if len(mayBeActive) != 1 || len(d.NameNodesIn(admin.NameNodeDown)) == 0 || len(standbys) > 0 {
 		return nil
+	}
+	if n := mayBeActive[0]; n.State == admin.NameNodeUnknown {
+		return Finding{}.describe("no standby NameNode is running, and NameNode %s has not reported its state: HDFS may be down", n.Name())
 	}
 	return Finding{}.describe("no standby NameNode is running: failover is not possible, " +
 		"and nothing rolls the edit log or creates checkpoints")

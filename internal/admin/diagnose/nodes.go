@@ -7,6 +7,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
+	"gojn/internal/extension/fetch"
 	"gojn/internal/fault"
 )
 
@@ -27,6 +28,8 @@ type Node struct {
 	// outBySegments is set if the node's HTTP endpoints could not be read, but its RPC responses show that it is out of
 	// the quorum: although there is a writer, the node is behind, or neither poll found a segment open on it.
 	outBySegments bool
+	// catchingUp is set if the node is about to download the segments in Gaps, or is downloading them.
+	catchingUp bool
 	// growing is set if the node has received edits between the polls.
 	growing bool
 }
@@ -80,6 +83,7 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		closed := first.Writing == admin.WritingNo && n.Writing == admin.WritingNo
 		n.outBySegments = n.OnlyByRPC() && !d.Idle && (closed || n.Lag > 0)
 		n.growing = first.Listed && n.Last > first.Last
+		n.catchingUp = d.willDownloadGaps(n)
 		n.addReportedFaults(writer, namespace)
 		n.addRelativeFaults(namespace, loss)
 		n.setVerdict(writer)
@@ -130,10 +134,29 @@ func (n *Node) addRelativeFaults(namespace admin.Namespace, loss quorum.Loss) {
 	case slices.Contains(loss.Nodes, n.Address):
 		add(fault.WentBack, "has an outdated last promised epoch, %d", n.Promised)
 	}
-	if len(n.Gaps) > 0 {
+	switch {
+	case n.catchingUp:
+		add(fault.LacksSegments, "is catching up: it downloads txids %s from the other nodes", admin.FormatRanges(n.Gaps))
+	case len(n.Gaps) > 0:
 		add(fault.LacksSegments, "lacks txids %s", admin.FormatRanges(n.Gaps))
 	}
 }
+
+// IsCatchingUp reports whether the node lacks segments only because its download of them is not due or not finished yet.
+func (n Node) IsCatchingUp() bool { return n.catchingUp }
+
+// willDownloadGaps reports whether other nodes have what n lacks, and n has not finished a sync round since its newest gap appeared.
+func (d Diagnosis) willDownloadGaps(n Node) bool {
+	isLost := func(gap storage.Range) bool { return len(gap.Without(d.intactSegments())) > 0 }
+	if len(n.Gaps) == 0 || n.Health == nil || n.Health.Sync == nil || slices.ContainsFunc(n.Gaps, isLost) {
+		return false
+	}
+	precedesOpen := n.Gaps[len(n.Gaps)-1].Last == n.Segment-1
+	return fetch.RoundIsPending(n.Health.Sync.LastRound, n.Health.WritingSince, precedesOpen)
+}
+
+// LacksJournal reports whether the node responds, and has no formatted directory for the journal.
+func (n Node) LacksJournal() bool { return n.HasFaultKind(fault.Emptied, fault.Unformatted) }
 
 // setVerdict sets InQuorum, Dependable and Problems. If the node is out of the quorum and no fault explains that, it adds the reason.
 func (n *Node) setVerdict(writer quorum.Writer) {

@@ -63,16 +63,11 @@ func (d Diagnosis) nameNodesNote() string {
 // zkfcNote mentions the ZKFCs that seem to be stopped. That is no fault, because a firewall can refuse connections too. During
 // a repair they are stopped on purpose, and could activate an outdated NameNode.
 func (d Diagnosis) zkfcNote() string {
-	var names []string
-	for _, n := range d.NameNodes {
-		if n.ZKFCDown {
-			names = append(names, n.Name())
-		}
-	}
-	if len(names) == 0 {
+	stopped := admin.WithZKFC(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeStandby), admin.ZKFCStopped)
+	if len(stopped) == 0 {
 		return ""
 	}
-	note := "the ZKFC of " + joinNames(names) + " refuses connections"
+	note := "the ZKFC of " + admin.Names(stopped) + " refuses connections"
 	if len(d.Findings) == 0 {
 		note += ", so THERE MAY BE NO AUTOMATIC FAILOVER: see troubleshooting.md#stop-and-start-the-zkfcs"
 	}

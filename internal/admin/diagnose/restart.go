@@ -107,6 +107,8 @@ func (d Diagnosis) CheckRestart(stops func(Node) bool) Restart {
 		r.Reason = "no node was specified, so a restart counts as safe only if all nodes are in the quorum"
 	case !d.HasWriter():
 		r.Reason = "no NameNode could become active: it could use only " + count
+	case len(stopping) == 0 && len(staying)-len(problems) >= d.Majority:
+		r.Reason = "if another node stops, the active NameNode would abort at its next edit or roll: it could use only " + count
 	default:
 		r.Reason = "the active NameNode would abort at its next edit or roll: it could use only " + count
 	}

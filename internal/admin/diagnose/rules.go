@@ -19,13 +19,15 @@ const (
 	Formatted         Cause = "the journal was formatted"             // Undo
 	ForeignNameNode   Cause = "a NameNode belongs to another cluster" // NameNode
 	AllWiped          Cause = "all nodes were wiped"
-	StraySegment      Cause = "a minority has an overlapping segment" // Nodes, Overlap
-	Overlap           Cause = "two segments of the edit log overlap"  // Nodes, Overlap
-	LostEdits         Cause = "a majority has lost edits or epochs"   // Nodes, Loss
-	MissedRollback    Cause = "a standby has missed a rollback"       // NameNode
-	StandbyAhead      Cause = "a standby is ahead of the journal"     // NameNode; Nodes and Loss if the nodes are suspected
-	Hole              Cause = "no node has some txids"                // Range, which is the last hole
-	Deposed           Cause = "a deposed NameNode is still active"    // NameNode
+	StraySegment      Cause = "a minority has an overlapping segment"      // Nodes, Overlap
+	Overlap           Cause = "two segments of the edit log overlap"       // Nodes, Overlap
+	LostEdits         Cause = "a majority has lost edits or epochs"        // Nodes, Loss
+	MissedRollback    Cause = "a standby has missed a rollback"            // NameNode
+	StandbyAhead      Cause = "a standby is ahead of the journal"          // NameNode; Nodes and Loss if the nodes are suspected
+	ActiveAhead       Cause = "an active NameNode is ahead of the journal" // NameNode
+	MayLackEdits      Cause = "most nodes may have lost edits"             // Nodes
+	Hole              Cause = "no node has some txids"                     // Range, which is the last hole
+	Deposed           Cause = "a deposed NameNode is still active"         // NameNode
 	DeadActive        Cause = "the active NameNode seems dead"
 	UndependableNodes Cause = "a NameNode cannot depend on some nodes" // Nodes
 	DeniedSegments    Cause = "some nodes may not read a segment"      // Nodes
@@ -55,6 +57,8 @@ type Finding struct {
 	Overlap  storage.Overlap
 	Loss     quorum.Loss
 	Undo     quorum.LikelyUndo
+	// EndangersEdits is set if acknowledged edits may be lost when the wrong NameNode becomes active.
+	EndangersEdits bool
 
 	transient bool // see Diagnosis.Transient
 }
@@ -70,23 +74,31 @@ type rule struct {
 	find  func(Diagnosis) []Finding
 	// unless, if not nil, disables the rule when it returns true.
 	unless func(Diagnosis) bool
+	// endangers is copied to Finding.EndangersEdits.
+	endangers bool
 	// severe is set if a finding ends the diagnosis. The faults that later rules would find may be mere consequences of
-	// that finding, and their remedies could do harm.
+	// that finding, and their remedies could do harm. Unless the finding endangers edits itself, the rules for those
+	// that do are still applied.
 	severe bool
+	// always is set if the rule is applied even after the diagnosis has ended.
+	always bool
 }
 
 // rules lists the rules in the order in which an operator should resolve their findings. Faults of JournalNodes come
 // before findings that call for starting a NameNode, except for minor faults that do not hinder a NameNode.
 var rules = []rule{
 	{cause: ListedTwice, find: findListedTwice, severe: true},
-	{cause: Formatted, find: findFormat, severe: true},
+	{cause: Formatted, find: findFormat, endangers: true, severe: true},
 	{cause: ForeignNameNode, find: findForeignNameNode, severe: true},
-	{cause: AllWiped, find: findAllWiped, severe: true},
+	{cause: AllWiped, find: findAllWiped, endangers: true, severe: true},
 	{cause: StraySegment, find: findStraySegment, severe: true},
 	{cause: Overlap, find: findOverlap, severe: true},
-	{cause: LostEdits, find: findLostEdits, unless: awaitsCopiedFiles, severe: true},
-	{cause: MissedRollback, find: findMissedRollback, unless: awaitsCopiedFiles, severe: true},
-	{cause: StandbyAhead, find: findStandbyAhead, unless: awaitsCopiedFiles, severe: true},
+	{cause: LostEdits, find: findLostEdits, unless: awaitsCopiedFiles, endangers: true, severe: true},
+	{cause: MissedRollback, find: findMissedRollback, unless: awaitsCopiedFiles, endangers: true, severe: true},
+	{cause: StandbyAhead, find: findStandbyAhead, unless: awaitsCopiedFiles, endangers: true, severe: true},
+	{cause: ActiveAhead, find: findActiveAhead, unless: awaitsCopiedFiles, endangers: true, severe: true},
+	{cause: RefusedGap, find: findRefusedGap, unless: Diagnosis.HasWriter, endangers: true, always: true},
+	{cause: MayLackEdits, find: findMayLackEdits, endangers: true},
 	{cause: Hole, find: findHoleWithoutImage, unless: awaitsCopiedFiles, severe: true},
 
 	{cause: Deposed, find: findDeposed},
@@ -95,7 +107,6 @@ var rules = []rule{
 	{cause: DeniedSegments, find: findDeniedSegments},
 	{cause: NamespaceConflict, find: findNamespaceConflict},
 	{cause: SegmentClosed, find: findSegmentClosed},
-	{cause: RefusedGap, find: findRefusedGap, unless: Diagnosis.HasWriter},
 	{cause: Purged, find: findPurged},
 	{cause: OtherList, find: findOtherLists},
 	{cause: ScarceSegment, find: findScarceSegment, unless: lacksMajority},
@@ -110,15 +121,18 @@ var rules = []rule{
 
 func applyRules(d Diagnosis) []Finding {
 	var findings []Finding
+	var endedBy *rule
 	for _, r := range rules {
-		if r.unless != nil && r.unless(d) {
+		applies := endedBy == nil || r.always || (r.endangers && !endedBy.endangers)
+		if !applies || (r.unless != nil && r.unless(d)) {
 			continue
 		}
 		for _, f := range r.find(d) {
 			f.Cause = r.cause
+			f.EndangersEdits = r.endangers
 			findings = append(findings, f)
 			if r.severe {
-				return findings
+				endedBy = &r
 			}
 		}
 	}

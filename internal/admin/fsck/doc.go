@@ -24,6 +24,7 @@
 //	planversion.go   replacing VERSION
 //	planhistory.go   detecting and discarding a diverged edit log
 //	plansegments.go  fetching, repairing and finalizing segments
+//	plannamenodes.go checking that no ZKFC can activate the wrong NameNode
 //	source.go        the sources of segments: directories, nodes and backups
 //	copies.go        comparing and merging copies of a segment
 //	cutshort.go      segments that were finalized too short

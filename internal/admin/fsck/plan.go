@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 	"gojn/internal/extension/offline"
@@ -19,10 +20,11 @@ type plan struct {
 	dir  *directory
 	view *clusterView
 
-	steps    []step
-	refused  Report
-	canceled bool     // a refusal has canceled the whole repair
-	next     []string // what the operator must do afterwards
+	steps        []step
+	refused      Report
+	canceled     bool     // a refusal has canceled the whole repair
+	restoresVote bool     // the last step lets the node vote again
+	next         []string // what the operator must do afterwards
 
 	nodes []Source // the usable peers, in the order of clusterView.others
 	// available holds the finalized segments that the repair may copy from peers or from the sources in From.
@@ -100,6 +102,7 @@ func (p *plan) build(ctx context.Context) {
 		p.planTailRepair()
 	}
 	p.planVote(decision)
+	p.restoresVote = decision.Vote == quorum.RestoredByRepair
 }
 
 // findSources sets p.nodes to the peers in the directory's namespace. It cancels the plan and returns false if a source
@@ -188,18 +191,18 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		}
 	case quorum.RestoredByWriter:
 		p.next = append(p.next, "run 'journalnode fsck' when all nodes are up. If it reports no problems, this node takes part in "+
-			"failovers again when a NameNode starts, or after 'hdfs dfsadmin -rollEdits'")
+			"failovers again after 'hdfs dfsadmin -rollEdits'. If no NameNode is active, run 'journalnode status'")
 	case quorum.NotWithdrawnByRepair:
 		others := quorum.Others{Nodes: p.view.size}
 		for _, n := range p.view.neighbors {
 			others.Answers = append(others.Answers, n.Node)
 		}
-		_, remedy := others.VoteRemedy(p.dir.report.Journal)
+		_, remedy := others.VoteRemedy()
 		p.next = nil
 		p.refusef(storage.Range{}, remedy, "this node takes no part in failovers, and the remaining nodes are too few for a majority")
 	case quorum.PeerUnavailable:
 		p.refusef(storage.Range{}, "start this node; then start or repair the unavailable node, and run 'journalnode fsck'. "+
-			"If that node is permanently lost, --accept-loss gives up the edits that only it has", needed, decision.Why)
+			"If that node is permanently lost, see "+string(remedy.LostEdits), needed, decision.Why)
 	case quorum.Disputed:
 		p.refusef(storage.Range{}, adviceChooseHistory, "%v", decision.Why)
 	case quorum.EndUnknown:
@@ -212,10 +215,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 					"this node takes no part in failovers until its missing segments are restored")
 				return nil
 			}
-			p.next = []string{checkAgain}
-			if p.facts.PotentialVoters()+1 >= p.view.majority() {
-				p.next = append(p.next, "if fsck reports no problems, start a NameNode")
-			}
+			p.next = []string{"start the node, and run 'journalnode status'"}
 			if err := m.SetPromise(decision.Fence); err != nil {
 				return err
 			}

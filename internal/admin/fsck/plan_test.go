@@ -363,7 +363,7 @@ func TestPlan_Tail(t *testing.T) {
 			saysNot: "recovery record paxos"},
 		"it went back": {own: "1-5", others: "wiped, 1-5 6-10 c=10", want: "back 1-5 6-10", says: "has lost committed edits or a promised epoch"},
 
-		"the longest":           {own: noWriter + "1-5 6+8", others: "1-5 6+10, wiped", want: "back 1-5 6-10", says: "start a NameNode", saysNot: "GIVE UP"},
+		"the longest":           {own: noWriter + "1-5 6+8", others: "1-5 6+10, wiped", want: "back 1-5 6-10", says: "run 'journalnode status'", saysNot: "GIVE UP"},
 		"with its holes filled": {own: noWriter + "1-5 6+10!8", others: "1-5 6+9, wiped", want: "back 1-5 6-10"},
 		"one transaction":       {own: noWriter + "1-5 6+6", others: "wiped, wiped", want: "back 1-5 6-6", saysNot: "start a NameNode"},
 		"none":                  {own: noWriter + "1-5 6+5", others: "wiped, wiped", want: "back 1-5 6+5"},

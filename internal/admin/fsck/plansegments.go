@@ -182,7 +182,7 @@ func (p *plan) fetch(ctx context.Context, m *offline.Dir, r storage.Range, local
 			"%v", mismatch)
 	case c.conflict != nil:
 		p.refusef(r, "compare the copies with "+quotedCommand("edits diff NODE", p.dir.root)+
-			"; if the other copy has the right edits, add --accept-loss to replace this node's corrupt file",
+			"; to replace this node's corrupt file anyway, see "+string(remedy.LostEdits),
 			"%v", c.conflict)
 	case write == nil && len(local) > 0:
 		return nil
@@ -191,7 +191,7 @@ func (p *plan) fetch(ctx context.Context, m *offline.Dir, r storage.Range, local
 	case len(all) == 0:
 		p.refusef(r, "fix the cause, and run the command again", "%v", errors.Join(errs...))
 	case write == nil:
-		p.refusef(r, "add --from with a NameNode's directory, or add --accept-loss to use a corrupt copy",
+		p.refusef(r, "add --from with a NameNode's directory. If none has the segment, see "+string(remedy.LostEdits),
 			"no reachable node or --from path has an intact copy")
 	case len(local) > 0:
 		return p.install(m, local[0].segment, write)
@@ -308,9 +308,8 @@ func (p *plan) planTailRepair() {
 		p.addf(func(m *offline.Dir) error { return m.Install(open, write) },
 			"repair the corrupt regions of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
-		p.refusef(storage.Range{},
-			"start all nodes and a NameNode, whose recovery removes a partly written batch of edits. If that does not help, see "+
-				string(remedy.LastEdits), "%s has corrupt edits that no other copy can replace", open.Name)
+		p.refusef(storage.Range{}, "start all nodes, and run 'journalnode status'",
+			"%s has corrupt edits that no other copy can replace", open.Name)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/core/storage"
 	"gojn/internal/extension/offline"
 )
@@ -49,7 +50,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 		p.addf((*offline.Dir).MoveAside, "MOVE ASIDE all files: nothing proves that they belong to this journal")
 		p.next = []string{"run 'journalnode join', and start the node"}
 	default:
-		p.cancelf("mount the right disk; or add --accept-loss, which moves the files aside",
+		p.cancelf("mount the right disk. If it is mounted, these files may be the only copy of some edits: see "+string(remedy.LostEdits),
 			"nothing proves that the directory belongs to this journal: %v", err)
 	}
 	return nil, false

@@ -33,6 +33,8 @@ type Repair struct {
 	Progress  admin.Progress
 	// Show is called with the plan before its first step runs.
 	Show func(Report)
+	// Warn, if not nil, is called before Show with each risk that does not stop the repair.
+	Warn func(string)
 }
 
 // Directory repairs the journal in root and then checks it again. Its JournalNode, whether gojn or Java, must be
@@ -55,6 +57,7 @@ func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error
 	defer func() { p.tail.close() }()
 	found := d.fullReport(p.view)
 	p.build(ctx)
+	p.checkNameNodes(ctx)
 	if ctx.Err() != nil {
 		return Report{}, context.Cause(ctx)
 	}

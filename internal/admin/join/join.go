@@ -115,7 +115,7 @@ func (p *Plan) update(d diagnose.Diagnosis) bool {
 	case self.Reachable && self.Error != "":
 		p.Next = "run 'journalnode status', because the state of this node is not known: " + self.Error
 	case !p.InQuorum:
-		p.Next = nextStep(self.Node, all, p.Journal)
+		p.Next = nextStep(self.Node, all)
 	case len(self.Gaps) == 0:
 		return true
 	case p.cluster.Settings.Sync.Enabled:

@@ -100,9 +100,10 @@ func (p *Plan) decide(ctx context.Context) error {
 	switch {
 	case len(here.Problems) > 0:
 		return fmt.Errorf("%w; the directory may have edits that no other node has: "+
-			"repair the directory, or move it away", here.Problems[0])
+			"start the node, and run 'journalnode status'", here.Problems[0])
 	case !p.Format && admin.NamespaceOf(here.Info) != p.Namespace:
-		return fmt.Errorf("%s has %s, but the other nodes have %s: correct the configuration, or move the directory away",
+		return fmt.Errorf("%s has %s, but the other nodes have %s. Either may be right: "+
+			"check the configuration, start the node, and run 'journalnode status'",
 			p.Dir, admin.NamespaceOf(here.Info), p.Namespace)
 	case p.self.Kind == admin.Java && p.self.VotingState() != quorum.VotesWithEdits:
 		return errors.New("this is a Java JournalNode, which would take part in failovers before it has the latest edits: " +
@@ -117,7 +118,7 @@ func (p *Plan) decide(ctx context.Context) error {
 			p.Missing++
 		}
 	}
-	p.Next = nextStep(p.self, p.quorum.Nodes, p.Journal)
+	p.Next = nextStep(p.self, p.quorum.Nodes)
 	return nil
 }
 
@@ -142,7 +143,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 			return unknown
 		}
 		return errors.New("no other node has a record of an active NameNode: their disks may not be mounted. " +
-			"In a new cluster run 'hdfs namenode -initializeSharedEdits' as the NameNode's user")
+			"A new cluster needs no join: run 'journalnode status'")
 	}
 	if a, b, found := admin.Overlap(q.Segments()); found {
 		return fmt.Errorf("the nodes disagree: segments %s and %s overlap: run 'journalnode fsck'", a, b)
@@ -194,14 +195,14 @@ func checkDir(fsys vfs.FS, dir string) error {
 }
 
 // nextStep returns the instructions for bringing the formatted local node into the quorum.
-func nextStep(self admin.Node, all []admin.Node, jid string) string {
+func nextStep(self admin.Node, all []admin.Node) string {
 	others := quorum.Others{Nodes: len(all)}
 	for _, n := range all {
 		if n.Peer != self.Peer {
 			others.Answers = append(others.Answers, n.QuorumNode())
 		}
 	}
-	if help, remedy := others.VoteRemedy(jid); !self.Votes && help != quorum.RollEdits {
+	if help, remedy := others.VoteRemedy(); !self.Votes && help != quorum.RollEdits {
 		return remedy
 	}
 	text := "a NameNode that has this node in dfs.namenode.shared.edits.dir must start a segment (hdfs dfsadmin -rollEdits)"

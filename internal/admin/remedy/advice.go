@@ -1,6 +1,7 @@
 // Package remedy turns the findings of package diagnose into advice for an operator. It performs no I/O.
 //
-// The advice follows five rules:
+// Apart from the plans of restore, only this package recommends a step that can lose edits. Starting a NameNode is such a step.
+// The advice follows six rules:
 //
 //  1. Each kind of destructive step has one constructor, which checks the step's precondition. The constructors are in stopnode.go and
 //     namenodes.go.
@@ -9,8 +10,10 @@
 //  4. Nothing destructive runs after a failure or an unfilled placeholder. A destructive step that depends on another host's success is
 //     left to the next run of status.
 //  5. Following the advice and running status again eventually leads to a working cluster or to a Question.
+//  6. While edits are in danger, the ZKFCs are stopped first, and only the answer to a Question makes a NameNode active.
 //
-// causes.go chooses the advice for each cause, and nodes.go for the faults of single nodes.
+// causes.go chooses the advice for each cause, lastedits.go for a journal that may lack its last edits, and nodes.go for the faults of
+// single nodes.
 package remedy
 
 import (
@@ -58,6 +61,7 @@ type Section string
 // The sections of the manual to which questions refer.
 const (
 	StopNode        Section = fault.StopNodeSection
+	HiddenZKFC      Section = "troubleshooting.md#a-zkfc-cannot-be-reached"
 	RestartNameNode Section = "troubleshooting.md#restart-a-namenode"
 	SaveNamespace   Section = "troubleshooting.md#save-the-namespace"
 	Bootstrap       Section = "troubleshooting.md#bootstrap-a-namenode"
@@ -66,6 +70,8 @@ const (
 	AfterInitialize Section = "troubleshooting.md#the-other-namenodes-after-an-initialization"
 	RefusedStart    Section = "troubleshooting.md#cant-start-a-log-segment-at-txid"
 	StandbyAhead    Section = "troubleshooting.md#a-standby-is-ahead"
+	ActiveAhead     Section = "troubleshooting.md#the-active-namenode-is-ahead"
+	NotFormatted    Section = "troubleshooting.md#no-node-is-formatted"
 	Overlap         Section = "troubleshooting.md#invalid-log-manifest"
 	LostDisks       Section = "troubleshooting.md#most-disks-were-lost"
 	OtherCluster    Section = "troubleshooting.md#incompatible-namespaceid-incompatible-clusterid"
@@ -75,6 +81,7 @@ const (
 	DeadActive      Section = "troubleshooting.md#the-active-namenode-seems-dead"
 	CannotRead      Section = "troubleshooting.md#a-standby-cannot-read"
 	Diverged        Section = "fsck.md#diverged-edit-logs"
+	LostEdits       Section = "fsck.md#when-edits-are-lost"
 	CopiedFiles     Section = "monitoring.md#voteerror"
 	NotFetched      Section = "monitoring.md#journalsegmentsmissing"
 	HighPromise     Section = quorum.PromiseSection

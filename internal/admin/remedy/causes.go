@@ -42,9 +42,10 @@ func Advise(d diagnose.Diagnosis, facts Facts) Advice {
 	var advice Advice
 	for _, f := range d.Findings {
 		if advice.isEmpty() {
-			advice = a.forFinding(f)
+			advice = a.warnAboutChoice(f, a.forFinding(f))
 		}
 	}
+	advice = a.afterStoppingZKFCs(advice)
 	if advice.isEmpty() && !d.OK() {
 		advice = ask(RestartNameNode,
 			"This command cannot suggest a safe next step. Which NameNode should be active, and what does its log report?")
@@ -93,6 +94,11 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 		return a.forLostEdits(f)
 	case diagnose.StandbyAhead:
 		return a.forStandbyAhead(f)
+	case diagnose.ActiveAhead:
+		return ask(ActiveAhead, "Which NameNode was active last? If it is %s, only that NameNode may become active again. "+
+			"Read all steps before you stop it, because this command cannot see the edits in its directory.", f.NameNode.Name())
+	case diagnose.MayLackEdits:
+		return a.forMayLackEdits()
 	case diagnose.MissedRollback:
 		return a.bootstrap(f.NameNode)
 	case diagnose.Purged:
@@ -106,10 +112,12 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 	case diagnose.DeniedSegments:
 		return a.onNodes(f.Nodes, fault.Fault{Kind: fault.SegmentDenied}.Remedy)
 	case diagnose.ScarceSegment:
+		if !slices.ContainsFunc(f.Nodes, func(n diagnose.Node) bool { return !n.IsCatchingUp() }) {
+			return waitForDownload(f.Nodes[0])
+		}
 		return a.onNodes(f.Nodes, repair)
 	case diagnose.RefusedGap:
-		return ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied edits that a rollback, "+
-			"a format or a recovery discarded?")
+		return a.forRefusedGap()
 	case diagnose.RefusedAgain:
 		return ask(RefusedStart, "Why can that NameNode not read the last edits?")
 	case diagnose.UnknownWriter:
@@ -185,6 +193,9 @@ func (a adviser) forFormat(plan quorum.LikelyUndo) Advice {
 // forOverlap returns a step that shows the conflicting edits, and asks whether they may be discarded. It cannot decide
 // that itself: a standby may have saved them in an fsimage, and polling does not reveal that.
 func (a adviser) forOverlap(f diagnose.Finding) Advice {
+	if a.Idle && a.Has(diagnose.StandbyAhead, diagnose.ActiveAhead) { // The overlap's repair would stop that NameNode.
+		return Advice{}
+	}
 	_, overwritten := f.Overlap.Ranges()
 	dump := func(dir string) fault.Remedy {
 		return fault.Remedy{Command: fmt.Sprintf("journalnode edits dump --from %d %s", overwritten.First, inCurrent(dir, f.Overlap.Older))}
@@ -202,16 +213,14 @@ func (a adviser) forLostEdits(f diagnose.Finding) Advice {
 			nodeNames(f.Nodes))
 	case len(f.Loss.Holders) > 0:
 		return a.onNodes(f.Nodes, repair)
+	case len(a.BlockingRecovery()) == 0: // A repair would find nothing to do.
+		return a.askWhichWasActiveLast()
 	}
-	// A node that is down may have the edits.
-	down := a.Select(func(n diagnose.Node) bool { return n.HasFaultKind(fault.NotRunning) })
-	advice := a.forNodes(down)
-	advice.Question = askForLastEdits(f.Nodes).Question
-	return advice
+	return a.withNodesStarted(askForLastEdits(f.Nodes))
 }
 
 func (a adviser) forStandbyAhead(f diagnose.Finding) Advice {
-	if len(f.Loss.Holders) > 0 {
+	if len(f.Loss.Holders) > 0 && !a.Has(diagnose.Overlap) { // An overlap would make the repair refuse.
 		return a.forLostEdits(f)
 	}
 	return ask(StandbyAhead, "Were the last edits of NameNode %s dropped from the journal on purpose? "+

@@ -23,7 +23,7 @@ const (
 // NameNode is active or the active one needs a restart, because the next NameNode to become active starts a new segment
 // anyway.
 func (a adviser) roll() Advice {
-	if a.NoneActive() || a.Has(diagnose.SegmentClosed, diagnose.RefusedGap, diagnose.RefusedAgain) {
+	if a.NoneActive() || a.Has(diagnose.SegmentClosed, diagnose.RefusedGap, diagnose.RefusedAgain, diagnose.MayLackEdits) {
 		return Advice{}
 	}
 	if err := a.CheckRoll(); err != nil {
@@ -149,7 +149,7 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 		return n.Dependable || n.WorstFault().Kind == fault.PromisedMore || n.WorstFault().Kind == fault.AwaitsRoll
 	})
 	standbyHasOtherList := len(admin.InState(a.WithOtherLists(), admin.NameNodeStandby)) > 0
-	if ready < a.Majority || standbyHasOtherList || a.NoneActive() || a.Has(diagnose.NoStandby) {
+	if ready < a.Majority || standbyHasOtherList || a.NoneActive() || a.Has(diagnose.NoStandby, diagnose.MayLackEdits) {
 		return Advice{}
 	}
 	unaware := a.Count(func(n diagnose.Node) bool {
@@ -179,20 +179,16 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	return run("", Step{Command: haadmin(active) + " -failover " + shell.Quote(active.ID) + " " + shell.Quote(standbys[0].ID), Note: note})
 }
 
-// activate returns the advice for making a NameNode active when none is. Normally, any NameNode that can read the
-// journal will do. But if the journal may lack acknowledged edits, the operator must choose among the NameNodes. In
-// that case activate does not even advise starting them, because a ZKFC could activate the wrong one.
+// activate returns the advice for making a NameNode active when none is. Any NameNode that can read the journal will
+// do, because an earlier finding has ended in a question if the journal may lack acknowledged edits.
 func (a adviser) activate() Advice {
 	standbys := a.usableStandbys()
 	starting := a.NameNodesIn(admin.NameNodeStarting)
 	stuck := a.StuckStandbys()
 	switch {
-	case a.Dependable() < a.Majority, a.Has(diagnose.UnknownWriter, diagnose.RefusedGap, diagnose.RefusedAgain):
+	case a.Dependable() < a.Majority, a.Has(diagnose.UnknownWriter, diagnose.RefusedAgain):
 		return Advice{}
-	case a.majorityMayHaveLostEdits() && len(a.NameNodes) > 1:
-		return ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the last edits. "+
-			"Which NameNode was active last?")
-	case len(standbys) > 0 && len(a.NameNodes) > 1 && a.ReplacedUpTo() > slices.MaxFunc(a.Nodes, byLastTxID).Last:
+	case len(standbys) > 0 && len(a.NameNodes) > 1 && a.ReplacedUpTo() > a.LastTxID():
 		// A standby reads its own directory's edits only when it takes over, so its txid does not show that it has them.
 		return ask(AfterInitialize, "A format has replaced this namespace's edits up to txid %d, and the journal now ends before that. "+
 			"Were those edits dropped on purpose, and which NameNode was active last?", a.ReplacedUpTo())
@@ -210,26 +206,42 @@ func (a adviser) activate() Advice {
 	return a.startNameNodes()
 }
 
-// majorityMayHaveLostEdits reports whether the journal has been in use, and a majority of the nodes may have lost edits
-// that they had acknowledged. A node that is behind has normally never received the last edits. But if any node is
-// under repair, a node that is behind may instead have been reverted to an older state.
-func (a adviser) majorityMayHaveLostEdits() bool {
-	repaired := func(n diagnose.Node) bool { return n.HasFaultKind(fault.UnderRepair) }
-	afterRepair := slices.ContainsFunc(a.Nodes, repaired)
-	end := slices.MaxFunc(a.Nodes, byLastTxID).Last
-	kept := a.Count(func(n diagnose.Node) bool {
-		mayBeReverted := afterRepair && n.Last < end
-		return (votesWithEdits(n) || repaired(n)) && !mayBeReverted
-	})
-	return a.wasUsed() && len(a.Nodes)-kept >= a.Majority
+// stopZKFCs returns the steps that stop the ZKFCs of the given NameNodes. Stopping that of the active NameNode causes a failover
+// while another one runs, so it comes last, and is left to the next run if another one is known to run.
+func (a adviser) stopZKFCs(nameNodes []admin.NameNode) Advice {
+	active := admin.InState(nameNodes, admin.NameNodeActive)
+	others := slices.DeleteFunc(slices.Clone(nameNodes), func(n admin.NameNode) bool { return n.State == admin.NameNodeActive })
+	if len(admin.WithZKFC(others, admin.ZKFCRunning)) > 0 {
+		active = nil
+	}
+	var advice Advice
+	for _, group := range [][]admin.NameNode{others, active} {
+		if len(group) > 0 {
+			advice.Next = append(advice.Next, Step{On: a.hostsOf(group), Command: "systemctl stop " + zkfcUnit,
+				Note: "a ZKFC could activate a NameNode that lacks edits"})
+		}
+	}
+	return advice
 }
 
-// wasUsed reports whether anything shows that a NameNode has been active. Epoch 1 shows that only if a node was wiped,
-// because -initializeSharedEdits obtains that epoch too.
-func (a adviser) wasUsed() bool {
-	someWiped := slices.ContainsFunc(a.Nodes, func(n diagnose.Node) bool { return n.VotingState() == quorum.Abstains })
-	showsUse := func(n diagnose.Node) bool { return n.Last > 0 || n.Promised > 1 || (n.Promised > 0 && someWiped) }
-	return slices.ContainsFunc(a.Nodes, showsUse) || slices.ContainsFunc(a.NameNodes, func(n admin.NameNode) bool { return n.LastTxID > 0 })
+// formatNewCluster returns the steps that format the journal and start the NameNodes. With -nonInteractive, each command
+// refuses if it would erase anything, and the NameNode is then not started.
+func (a adviser) formatNewCluster() Advice {
+	const format = "hdfs namenode -format -nonInteractive"
+	if len(a.NameNodes) == 0 {
+		return run("the first NameNode's host", Step{Command: format, Note: "for a new cluster; run it as the NameNode's user"})
+	}
+	prepareAndStart := func(nameNodes []admin.NameNode, command string) []Step {
+		return run(a.hostsOf(nameNodes),
+			Step{Command: "ls -d OWN_DIR", Note: "for a new cluster; replace OWN_DIR with dfs.namenode.name.dir, which its user must own"},
+			Step{Command: asOwner("OWN_DIR", command)},
+			Step{Command: "systemctl start " + nameNodeUnit}).Next
+	}
+	steps := prepareAndStart(a.NameNodes[:1], format)
+	if len(a.NameNodes) > 1 {
+		steps = append(steps, prepareAndStart(a.NameNodes[1:], "hdfs namenode -bootstrapStandby -nonInteractive")...)
+	}
+	return Advice{Next: steps}
 }
 
 // usableStandbys returns the standbys that can read the rest of the journal, the best candidate for a takeover first.
@@ -249,18 +261,15 @@ func (a adviser) sortByRecency(all []admin.NameNode) {
 // startNameNodes advises starting the NameNodes that are down, unless their fsimages may belong to a journal that a
 // format has replaced.
 func (a adviser) startNameNodes() Advice {
-	var hosts []string
-	for _, n := range a.NameNodesIn(admin.NameNodeDown) {
-		hosts = append(hosts, a.hostOf(n))
-	}
-	if len(hosts) == 0 {
+	hosts := a.hostsOf(a.NameNodesIn(admin.NameNodeDown))
+	if hosts == "" {
 		return Advice{}
 	}
 	if replaced := a.ReplacedUpTo(); replaced > 0 && len(a.NameNodes) > 1 {
 		return ask(AfterInitialize, "A format has replaced this namespace's edits up to txid %d, and starting an outdated NameNode could "+
-			"lose newer edits. Has each stopped NameNode (%s) been active or bootstrapped since the format?", replaced, joinNames(hosts))
+			"lose newer edits. Has each stopped NameNode (%s) been active or bootstrapped since the format?", replaced, hosts)
 	}
-	return run(joinNames(hosts),
+	return run(hosts,
 		Step{Command: "systemctl start " + nameNodeUnit, Note: "if the NameNode aborts again, look up its error in troubleshooting.md"})
 }
 
@@ -291,6 +300,14 @@ func (a adviser) hostOf(n admin.NameNode) string {
 		return n.Address
 	}
 	return n.Host()
+}
+
+func (a adviser) hostsOf(nameNodes []admin.NameNode) string {
+	var hosts []string
+	for _, n := range nameNodes {
+		hosts = append(hosts, a.hostOf(n))
+	}
+	return joinNames(hosts)
 }
 
 func dfsadmin(authority string) string {

@@ -80,6 +80,9 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 	case fault.AwaitsRoll:
 		return a.rollFor(n)
 	case fault.LacksSegments:
+		if n.IsCatchingUp() {
+			return waitForDownload(n)
+		}
 		if n.Health == nil || n.Health.Sync == nil { // An offline repair would not help: stopping the node creates a new gap.
 			return ask(NotFetched, "%s lacks segments, and may not be downloading them from the other nodes. "+
 				"Is dfs.journalnode.enable.sync set to true on that node?", n.Address)
@@ -96,6 +99,10 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		return Advice{}
 	}
 	return a.onNodes(affected, worst.Remedy)
+}
+
+func waitForDownload(n diagnose.Node) Advice {
+	return run("", Step{Command: "journalnode status", Note: "run this again when " + n.Address + " has caught up, normally within seconds"})
 }
 
 // rollFor advises a roll that brings n into the quorum. The advice is empty if the active NameNode runs with a list that
@@ -136,14 +143,16 @@ func (a adviser) forUnformatted(nodes []diagnose.Node) Advice {
 			return join
 		})
 	}
-	formatted := a.Select(func(n diagnose.Node) bool { return n.Formatted && !lacksJournal(n) })
+	formatted := a.Select(func(n diagnose.Node) bool { return n.Formatted && !n.LacksJournal() })
 	if len(formatted) >= a.Majority {
 		return a.forNodes(formatted)
 	}
+	if a.IsNew() {
+		return a.formatNewCluster().thenAsk(NotFormatted, "Is this cluster new? If HDFS has ever run, format nothing: "+
+			"the JournalNodes' disks are not mounted, or were lost.")
+	}
 	return a.onNodes(nodes, showDisk).thenAsk(Reinitialize, "Are the disks only unmounted, or is the journal new or permanently lost?")
 }
-
-func lacksJournal(n diagnose.Node) bool { return n.HasFaultKind(fault.Emptied, fault.Unformatted) }
 
 func votesWithEdits(n diagnose.Node) bool { return n.VotingState() == quorum.VotesWithEdits }
 
@@ -158,7 +167,7 @@ func (a adviser) forNoVote(n diagnose.Node) Advice {
 	}
 	switch n.WorstFault().Kind {
 	case fault.Wiped:
-		if nodes := a.lackingLastEdits(); len(nodes) > 0 {
+		if nodes := a.BlockingRecovery(); len(nodes) > 0 {
 			return askForLastEdits(nodes)
 		}
 		return a.forWipedMajority()
@@ -184,8 +193,8 @@ func (a adviser) forWipedMajority() Advice {
 	question := fmt.Sprintf("No NameNode can become active until %s is allowed to vote (take part in failovers). "+
 		"The nodes' edit logs end at txid %d, and later edits may have been acknowledged. "+
 		"Are the old directories permanently lost, and which NameNode was active last?",
-		best.Address, slices.MaxFunc(a.Nodes, byLastTxID).Last)
-	unformatted := a.Select(lacksJournal)
+		best.Address, a.LastTxID())
+	unformatted := a.Select(diagnose.Node.LacksJournal)
 	if len(unformatted) > 0 {
 		question += " An unformatted node may still have those edits on a disk that is not mounted."
 	}
@@ -197,22 +206,17 @@ func (a adviser) forWipedMajority() Advice {
 
 func byLastTxID(x, y diagnose.Node) int { return cmp.Compare(x.Last, y.Last) }
 
-// finishRepair advises the repair that restores a node's vote. If the last edits are missing or corrupt, that repair
+// finishRepair advises the repair that restores a node's vote. If edits are missing or corrupt on all nodes, that repair
 // would refuse, so the advice is a question instead.
 func (a adviser) finishRepair(n diagnose.Node) Advice {
-	if nodes := a.lackingLastEdits(); len(nodes) > 0 {
+	if nodes := a.LackingLastEdits(); len(nodes) > 0 {
 		return askForLastEdits(nodes)
 	}
-	return a.onNodes([]diagnose.Node{n}, repair)
-}
-
-// lackingLastEdits returns the nodes that have a corrupt in-progress segment, or know of a committed txid that no node has.
-func (a adviser) lackingLastEdits() []diagnose.Node {
-	var end storage.TxID
-	for _, n := range a.Nodes {
-		end = max(end, n.Last, n.Segment-1)
+	if a.HasOnlyCorruptCopies() {
+		return ask(LastEdits, "The repair of %s needs a segment that is corrupt on every node. Which NameNode was active last, and "+
+			"does its directory, or another NameNode's, have that segment?", n.Address)
 	}
-	return a.Select(func(n diagnose.Node) bool { return n.Committed > end || n.HasFaultKind(fault.OpenDamaged) })
+	return a.onNodes([]diagnose.Node{n}, repair)
 }
 
 func askForLastEdits(nodes []diagnose.Node) Advice {

@@ -32,6 +32,8 @@ var circumstances = map[string]circumstance{
 	"a nameservice with none to spare": {statements: "journal tight; jn1 restarted"},
 	"a nameservice on one node":        {statements: "journal single; nodes 1"},
 	"ZKFC":                             {statements: "nn123 AutomaticFailover=true"},
+	"running ZKFCs":                    {statements: "nn123 AutomaticFailover=true ZKFC=running"},
+	"hidden ZKFCs":                     {statements: "nn123 AutomaticFailover=true ZKFC=hidden"},
 	"a rolling upgrade":                {statements: "option rolling-upgrade"},
 	"safe mode":                        {statements: "nn123 SafeMode=true"},
 	"a busy NameNode":                  {statements: "nn1 Error=timeout LastTxID=0 CheckpointTxID=0"},
@@ -81,7 +83,8 @@ func TestAdviceFollowsRules(t *testing.T) {
 			}
 			d, facts := factsOf(s)
 			advice := Advise(d, facts)
-			violation := cmp.Or(checkPreconditions(d, facts, advice), checkQuestion(d, advice), checkHosts(d, advice))
+			violation := cmp.Or(checkPreconditions(d, facts, advice), checkQuestion(d, advice), checkHosts(d, advice),
+				checkChoice(d, advice))
 			for _, journal := range append(facts.Others, d) {
 				violation = cmp.Or(violation, checkMajority(journal, advice))
 			}
@@ -109,7 +112,7 @@ func TestAdviceFollowsRules(t *testing.T) {
 
 var (
 	indentedLines = regexp.MustCompile(`(?m)(^    .*\n)+`)
-	destructive   = regexp.MustCompile(`systemctl (stop|restart) hadoop|-bootstrapStandby|-safemode enter|-saveNamespace|-rollEdits|haadmin|` +
+	destructive   = regexp.MustCompile(`systemctl (stop|restart) hadoop-hdfs-(name|journal)node|-bootstrapStandby -force|-safemode enter|-saveNamespace|-rollEdits|haadmin|` +
 		`undo-format|fsck --repair \S|\bmv `)
 	needsDecision = regexp.MustCompile(`-initializeSharedEdits|-recover|--accept-loss|--history-of|allow-vote|allow-gap|NAME_DIR`)
 )
@@ -132,15 +135,15 @@ func checkPreconditions(d diagnose.Diagnosis, facts Facts, advice Advice) string
 		cannotWrite := target.State != admin.NameNodeActive || d.Has(diagnose.Deposed, diagnose.SegmentClosed)
 		noUpgrade := facts.RollingUpgrade == quorum.No
 		for command, safe := range map[string]bool{
-			"-bootstrapStandby":       len(active) == 1 && !slices.ContainsFunc(d.NameNodes, badSource) && !d.Has(diagnose.StandbyAhead),
-			"stop " + nameNodeUnit:    noUpgrade && target.ID != "" && target.State != admin.NameNodeActive && target.State != admin.NameNodeUnknown,
-			"restart " + nameNodeUnit: noUpgrade && target.HasReported() && cannotWrite && (len(active) > 1 || d.HasAllEditsAfter(target.CheckpointTxID)),
-			"-safemode":               target.HasReported() && !target.SafeMode,
-			"-saveNamespace":          target.State != admin.NameNodeActive || (d.CheckRoll() == nil && !d.MayBeDeposed(target)),
-			"ns1 -rollEdits":          d.CheckRoll() == nil,
-			"-transitionToActive":     usableStandby && d.NoneActive() && !target.AutomaticFailover,
-			"-failover":               usableStandby && !target.SafeMode,
-			"undo-format":             has("--journal ns1"),
+			"-bootstrapStandby -force": len(active) == 1 && !slices.ContainsFunc(d.NameNodes, badSource) && !d.Has(diagnose.StandbyAhead),
+			"stop " + nameNodeUnit:     noUpgrade && target.ID != "" && target.State != admin.NameNodeActive && target.State != admin.NameNodeUnknown,
+			"restart " + nameNodeUnit:  noUpgrade && target.HasReported() && cannotWrite && (len(active) > 1 || d.HasAllEditsAfter(target.CheckpointTxID)),
+			"-safemode":                target.HasReported() && !target.SafeMode,
+			"-saveNamespace":           target.State != admin.NameNodeActive || (d.CheckRoll() == nil && !d.MayBeDeposed(target)),
+			"ns1 -rollEdits":           d.CheckRoll() == nil,
+			"-transitionToActive":      usableStandby && d.NoneActive() && !target.AutomaticFailover,
+			"-failover":                usableStandby && !target.SafeMode,
+			"undo-format":              has("--journal ns1"),
 		} {
 			if has(command) && !safe {
 				return command + " lacks its precondition"
@@ -188,6 +191,9 @@ func checkMajority(d diagnose.Diagnosis, advice Advice) string {
 
 // checkHosts checks the parts of rule 4 that a single shell cannot show.
 func checkHosts(d diagnose.Diagnosis, advice Advice) string {
+	for len(advice.Next) > 0 && advice.Next[0].Command == "systemctl stop "+zkfcUnit { // No later step is harmful if this one fails.
+		advice.Next = advice.Next[1:]
+	}
 	for i, step := range advice.Next {
 		if step.Chained && (i == 0 || advice.Next[i-1].On != step.On) {
 			return "the first step of a host is chained"
@@ -199,6 +205,25 @@ func checkHosts(d diagnose.Diagnosis, advice Advice) string {
 			if advice.StopsNode && step.Command == "systemctl start "+fault.Unit && strings.Contains(step.On, n.Peer.Host) && step.Chained == n.IsGojn() {
 				return "a failed repair must restart a gojn node, and no other"
 			}
+		}
+	}
+	return ""
+}
+
+var choosesNameNode = regexp.MustCompile(`(re)?start hadoop-hdfs-(namenode|zkfc)|haadmin`)
+
+// checkChoice checks rule 6. A standby that has missed a rollback is the exception: it is bootstrapped beside the writer.
+func checkChoice(d diagnose.Diagnosis, advice Advice) string {
+	if !d.EndangersEdits() || d.Has(diagnose.MissedRollback) {
+		return ""
+	}
+	zkfcRuns := len(admin.WithZKFC(d.NameNodes, admin.ZKFCRunning)) > 0 && d.HasSeveralCandidates() && !d.Has(diagnose.Formatted)
+	for _, step := range advice.Next {
+		if choosesNameNode.MatchString(step.Command) {
+			return "a step can make a NameNode active while edits are in danger"
+		}
+		if zkfcRuns && (step.Command != "systemctl stop "+zkfcUnit || advice.Question != nil) {
+			return "the ZKFCs are not stopped first"
 		}
 	}
 	return ""

@@ -63,8 +63,8 @@ func (u *journalUndo) refusal(ctx context.Context) string {
 	switch {
 	case u.plan.DiscardsEdits && !u.AcceptLoss:
 		return fmt.Sprintf("edits were written after the format, on %s. "+
-			"With --accept-loss they are removed from the journal and kept in a copy: "+
-			"all changes since the format are then gone from HDFS", u.nodesInState(quorum.WrittenSinceFormat))
+			"An undo would remove all changes since the format from HDFS: run 'journalnode status' for how to decide",
+			u.nodesInState(quorum.WrittenSinceFormat))
 	case !u.plan.MajorityRestored && !u.plan.Votes(u.self):
 		parts := []quorum.UndoState{quorum.HasCopy}
 		if u.plan.DiscardsEdits {
@@ -100,9 +100,13 @@ func (u *journalUndo) runningNameNodes(ctx context.Context) (running []string) {
 	if u.plan.MajorityRestored {
 		return nil
 	}
-	all := u.cluster.QueryNameNodes(ctx, u.journal)
+	all := u.cluster.PollNameNodes(ctx, u.journal)
 	if len(all) == 0 {
 		u.Notes = append(u.Notes, "the site files name no NameNodes, so the command cannot verify that they are stopped")
+	}
+	if zkfcs := admin.WithZKFC(all, admin.ZKFCRunning); len(zkfcs) > 0 {
+		u.Notes = append(u.Notes, "the ZKFC of "+admin.Names(zkfcs)+" is running: stop it, "+
+			"because it would activate a NameNode that restarts before the undo is complete")
 	}
 	for _, n := range all {
 		switch {
@@ -165,8 +169,8 @@ func (u *journalUndo) nextSteps() (steps []string) {
 		}
 	}
 	steps = append(steps, last...)
-	steps = append(steps, "then start a NameNode whose name directory is from before the format, and let it become active. "+
-		"If another NameNode was formatted or has run with the new journal, see "+string(remedy.Bootstrap))
+	steps = append(steps, "then run 'journalnode status'. "+
+		"Keep a NameNode stopped if it was formatted, or has run with the new journal: see "+string(remedy.Format))
 	restart := remedy.RestartBackup
 	return append(steps, fmt.Sprintf("last, on %s: run '%s' (%s)", restart.On, restart.Command, restart.Note))
 }

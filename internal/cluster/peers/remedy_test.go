@@ -20,7 +20,7 @@ func TestRemedy(t *testing.T) {
 	}{
 		{"one of three was emptied", []Peer{informed, serveVote(t, pb.VoteInformed)}, "roll the edits while this node runs"},
 		{"and another is down", []Peer{informed, gone}, "start " + gone.String()},
-		{"two are new", []Peer{informed, withheld}, "allow-vote --reason TEXT ns1'"},
+		{"two are new", []Peer{informed, withheld}, "do as 'journalnode status' says"},
 		{"all are", []Peer{serveVote(t, pb.VoteWithheld), withheld}, "bring the old directories back"},
 		{"no nodes are configured", nil, "set dfs.namenode.shared.edits.dir"},
 	} {

@@ -33,7 +33,7 @@ func (p *Peers) NothingPromised(ctx context.Context, jid string) (highest storag
 	}
 	others := p.toOthers(jid, answers)
 	if verdict, why := quorum.NothingPromised(others); verdict != quorum.Yes {
-		_, remedy := others.VoteRemedy(jid)
+		_, remedy := others.VoteRemedy()
 		return others.Highest(), errorWithRemedy{errors.New(why), remedy}
 	}
 	if p.cfg.VotePause > 0 {
@@ -86,7 +86,7 @@ func (p *Peers) HighestPromise(ctx context.Context, jid string) (storage.Epoch, 
 	if verdict == quorum.Yes {
 		return others.Highest(), nil
 	}
-	help, remedy := others.VoteRemedy(jid)
+	help, remedy := others.VoteRemedy()
 	if help == quorum.StartOthers {
 		remedy += ". If they run, let this node reach their RPC ports"
 	}

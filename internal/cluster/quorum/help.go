@@ -3,7 +3,6 @@ package quorum
 import (
 	"strings"
 
-	"gojn/internal/base/shell"
 	"gojn/internal/fault"
 )
 
@@ -74,16 +73,15 @@ func ChooseVoteRemedy(others []VotingState) VoteRemedy {
 }
 
 // remedy returns the instructions for an operator, as a sentence that starts in lower case. The silent argument names
-// the unresponsive nodes.
-func (h VoteRemedy) remedy(jid string, silent []string) string {
+// the unresponsive nodes. A node cannot see the NameNodes, so it leaves every step that could activate one to status.
+func (h VoteRemedy) remedy(silent []string) string {
 	switch h {
 	case RollEdits:
-		return fault.Roll + ", or start a NameNode if none is active: the other nodes are a majority without this one"
+		return fault.Roll + " if a NameNode is active, and otherwise do as 'journalnode status' says"
 	case StartOthers:
 		return "start " + strings.Join(silent, " and ") + ", with the journal formatted; then " + fault.Roll
 	case AllowVote:
-		command := "journalnode allow-vote --reason TEXT " + shell.Quote(jid)
-		return "run " + shell.Cite(command) + ": the nodes that know the edits are no majority"
+		return "do as 'journalnode status' says: the nodes that have retained their edits are not a majority"
 	}
 	return "bring the old directories back, which may be on a disk that is not mounted: " +
 		"no NameNode has written to a node that votes. " +
@@ -91,7 +89,7 @@ func (h VoteRemedy) remedy(jid string, silent []string) string {
 }
 
 // VoteRemedy chooses the action that lets the querying node vote again, and also returns instructions for an operator.
-func (o Others) VoteRemedy(jid string) (VoteRemedy, string) {
+func (o Others) VoteRemedy() (VoteRemedy, string) {
 	var others []VotingState
 	var silent []string
 	for _, n := range o.Answers {
@@ -105,5 +103,5 @@ func (o Others) VoteRemedy(jid string) (VoteRemedy, string) {
 		silent = append(silent, "the nodes that no name resolves to")
 	}
 	help := ChooseVoteRemedy(others)
-	return help, help.remedy(jid, silent)
+	return help, help.remedy(silent)
 }

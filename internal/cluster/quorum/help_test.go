@@ -112,7 +112,7 @@ func TestHelp_NamesUnresponsiveNodes(t *testing.T) {
 	short := parseOthers("i")
 	short.Nodes = 3
 	for want, o := range map[string]Others{"start jn3, with": parseOthers("i-"), "start the nodes that no name resolves to, with": short} {
-		if help, remedy := o.VoteRemedy("ns1"); help != StartOthers || !strings.HasPrefix(remedy, want) {
+		if help, remedy := o.VoteRemedy(); help != StartOthers || !strings.HasPrefix(remedy, want) {
 			t.Errorf("%v, %q; want %q", help, remedy, want)
 		}
 	}

@@ -213,6 +213,17 @@ func (s StoppedNode) wipeReason() string {
 	return ""
 }
 
+// MayLackEdits reports whether the node, whose log ends at txid last, may have lost edits that it had acknowledged. A corrupt
+// metadata file alone loses none. The reason for an earlier repair is not recorded, so after one only an in-progress segment
+// with the last edits shows that the node has retained its own.
+func (s StoppedNode) MayLackEdits(last storage.TxID) bool {
+	_, writing := s.OpenSegment()
+	if s.Withheld && (!writing || last < s.lastRecoverable()) {
+		return true
+	}
+	return s.WentBack || s.Lost || s.Dropped || s.TailUnrepairable || s.Committed > last || len(s.Segments) == 0
+}
+
 // epochToPromise returns the epoch that a non-voting node must promise, which is the highest credible one known. If the
 // node's writer epoch or the epoch of a recovery record exceeds its promise, that epoch may be corrupt, and promising
 // it would make the node reject the active writer. Those epochs are considered only if the promise is missing or

@@ -140,7 +140,7 @@ func (p *Repairer) repair(ctx context.Context, first storage.TxID, epoch storage
 		return err
 	}
 	if epoch == 0 && p.copies.NamespaceAmbiguous(p.journal.Published().Writer) {
-		return errors.New("a format was undone here, and other nodes may still have the journal that it made: start a NameNode")
+		return errors.New("a format was undone here, and other nodes may still have the journal that it made: run 'journalnode status'")
 	}
 	r.collector, err = p.newCollector(files, first, own, fetcher)
 	if err != nil {

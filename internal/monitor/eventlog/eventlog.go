@@ -65,7 +65,7 @@ func Listener(log *slog.Logger) journal.Listener {
 			log.Info("a manually added file was accepted as a log segment", "name", e.Name)
 		case journal.FileRejected:
 			log.Error("a manually added file was rejected and renamed: "+
-				"remove the file; if the node must use it, copy it in while the node is stopped",
+				"keep the file until 'journalnode status' exits with 0; if the node must use it, copy it in while the node is stopped",
 				"name", e.Name, "suffix", storage.SuffixRejected, "reason", e.Reason)
 		case journal.SegmentBad:
 			log.Error("log segment is damaged: it will be repaired from other nodes", "first", e.First, "reason", e.Reason)
@@ -114,10 +114,9 @@ func Listener(log *slog.Logger) journal.Listener {
 			refusals.Log(slog.LevelWarn, fmt.Sprintf("%.255s %s %s %s", jid, e.Call, e.Client, e.Cause), "request refused", "jid", jid,
 				"op", e.Call, "client", e.Client, "class", javaerr.ClassOf(e.Err), "error", e.Err)
 		case journal.PurgedAsked:
-			refusals.Log(slog.LevelWarn, jid+" purged "+e.Client, "a NameNode asks for edits that are purged: if it reports a gap in the "+
-				"edit log, back up its directories and run 'hdfs namenode -bootstrapStandby' on its host",
+			refusals.Log(slog.LevelWarn, jid+" purged "+e.Client, "a NameNode asks for edits that are purged",
 				"jid", jid, "client", e.Client, "from", e.From, "oldest", e.Oldest,
-				"remedy", "first run 'journalnode status', which checks whether a bootstrap is safe")
+				"remedy", "if that NameNode reports a gap in the edit log, run 'journalnode status'")
 		case journal.Purged:
 			log.Info("purged", "keep_from", e.Min, "deleted", len(e.Result.Deleted), "set_aside", len(e.Result.Stale),
 				"failed", len(e.Result.Failed))

@@ -1,6 +1,8 @@
 package health
 
 import (
+	"net"
+	"os"
 	"slices"
 	"time"
 
@@ -16,7 +18,7 @@ import (
 // /in-quorum endpoints do not reveal.
 func (r *Reporter) Page(adminsOnly bool) servlet.Page {
 	p := servlet.Page{
-		Address:      r.Info.HostAndPort,
+		Address:      withHostName(r.Info.HostAndPort),
 		Version:      r.Info.Version,
 		Started:      r.StartTime,
 		Health:       r.Health(),
@@ -44,6 +46,19 @@ func (r *Reporter) Page(adminsOnly bool) servlet.Page {
 		p.Journals[j.ID()] = shown
 	}
 	return p
+}
+
+// withHostName replaces a wildcard in the address with the machine's name, so that the page shows which node it belongs to.
+func withHostName(address string) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || (host != "" && !net.ParseIP(host).IsUnspecified()) {
+		return address
+	}
+	name, err := os.Hostname()
+	if err != nil {
+		return address
+	}
+	return net.JoinHostPort(name, port)
 }
 
 func pageJournal(s *journal.Snapshot) servlet.PageJournal {
