@@ -1,12 +1,10 @@
 package simtests
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math"
-	"net/http"
 	"os"
 	"regexp"
 	"slices"
@@ -15,14 +13,13 @@ import (
 	"syscall"
 	"time"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/allowvote"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/admin/join"
 	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
 	"gojn/internal/admin/undo"
-	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
 )
@@ -36,11 +33,19 @@ const (
 // errLossReported ends an outage when the remedy requires a NameNode's directory or the operator's decision to give up edits.
 var errLossReported = errors.New("the operator is told of lost edits")
 
+// errNeedsSocket ends an outage when the remedy is allow-gap, because simulated nodes have no local socket.
+var errNeedsSocket = errors.New("the operator is told to allow a gap")
+
 // followAdvice runs the commands that status recommends and answers its questions until the active NameNode can rely on
-// every node. It then confirms the recovery with a write and a roll.
+// every node. It then confirms the recovery with a write and a roll. Between two runs of status, the operator may follow
+// other texts.
 func (o *outage) followAdvice() string {
 	var s status.Status
-	for round := 0; round < 8+2*o.size && !o.failed(); round++ {
+	o.beginListening()
+	for round := 0; round < 16+4*o.size && !o.failed(); round++ {
+		o.letDaemonsAct()
+		o.followHearsay()
+		previous := s.Lines()
 		var err error
 		if s, err = o.status(true); err != nil {
 			o.fail(ruleAdviceRuns, "status: %v", err)
@@ -56,16 +61,17 @@ func (o *outage) followAdvice() string {
 				return done
 			}
 		}
-		err = o.executeAll(s.Next)
-		if err == nil && s.Question != nil {
-			err = o.answerQuestion(s)
-		}
-		if errors.Is(err, errLossReported) {
-			if o.count("outage: ends with lost edits"); !o.mayHaveLostEdits() {
+		o.follows(fmt.Sprintf("status: %q, next %v", s.Causes, s.Lines()))
+		switch err = o.followStatus(s, slices.Equal(previous, s.Lines())); {
+		case errors.Is(err, errNeedsSocket):
+			o.count("outage: ends with allow-gap")
+			return err.Error()
+		case errors.Is(err, errLossReported):
+			if o.count("outage: ends with a last resort"); !o.mayHaveLostEdits() {
 				o.fail(ruleNoFalseLoss, "%q, next %v", s.Causes, s.Lines())
 			}
 			return err.Error()
-		} else if err != nil {
+		case err != nil:
 			o.fail(ruleAdviceRuns, "%v: %q, next %v", err, s.Causes, s.Lines())
 		}
 		time.Sleep(settleTime)
@@ -76,9 +82,32 @@ func (o *outage) followAdvice() string {
 	return "not active"
 }
 
+// followStatus runs the steps of status and answers its question. If the same advice has come back because a node stays
+// down, the operator first starts a NameNode unless status forbids that, and then replaces the node's machine.
+func (o *outage) followStatus(s status.Status, repeated bool) error {
+	if n := o.staysDown; n != nil && repeated {
+		if causes := strings.Join(s.Causes, "\n"); strings.Contains(causes, "no NameNode is") && !strings.Contains(causes, "Do not start") {
+			o.startAnyNameNode()
+		}
+		o.trace(" the operator replaces the machine of %s", history.Host(n.id))
+		o.staysDown = nil
+		n.loseDisk()
+	}
+	if repeated && s.Question == nil && s.Has(diagnose.NoActive) && o.aborted != nil && o.firstLost() > 0 {
+		return errLossReported // The step says to look up the NameNode's error, which is a gap.
+	}
+	if s.Question != nil && s.Question.Section == remedy.NotFormatted { // Its steps refuse, because the NameNodes are formatted.
+		return errLossReported
+	}
+	if err := o.executeAll(s.Next); err != nil || s.Question == nil {
+		return err
+	}
+	return o.answerQuestion(s)
+}
+
 // mayHaveLostEdits reports whether some transaction has no intact copy, or the nodes cannot rule that out.
 func (o *outage) mayHaveLostEdits() bool {
-	return o.firstLost() > 0 || o.hasSegmentGap() || !o.undamaged() ||
+	return o.disaster != nil || o.firstLost() > 0 || o.hasSegmentGap() || !o.undamaged() ||
 		!slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
 }
 
@@ -138,6 +167,7 @@ func (o *outage) executeAll(steps []remedy.Step) error {
 				if err := o.executeOn(host, step); err != nil {
 					return fmt.Errorf("%s, on %s: %w", step.Command, history.Host(host), err)
 				}
+				o.letDaemonsAct()
 			}
 		}
 		steps = steps[count:]
@@ -160,7 +190,7 @@ func (o *outage) executeOn(host int, step remedy.Step) error {
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
 	last := words[len(words)-1]
 	switch {
-	case is("ls "), is("df /"), is("test -e"): // These commands change nothing, and all nodes run gojn.
+	case is("ls "), is("df /"), is("test -e"), is("journalnode status"): // These commands change nothing, and all nodes run gojn.
 	case strings.Contains(step.Command, "-saveNamespace"):
 		return o.saveNamespace(o.nameNodes[hostsIn(step.Command)[0]-history.MaxNodes])
 	case host < history.MaxNodes:
@@ -168,24 +198,12 @@ func (o *outage) executeOn(host int, step remedy.Step) error {
 	case step == remedy.RestartBackup, is("cp -a OWN_DIR"), strings.Contains(step.Command, " -safemode "),
 		is("hdfs namenode -bootstrapStandby"): // A simulated NameNode always starts from the newest fsimage.
 	case is("systemctl") && last == "hadoop-hdfs-namenode":
-		for id, n := range o.nameNodes {
-			running := n.active() != nil || o.standby[id]
-			if (host == operatorHost || host == history.MaxNodes+id) && (words[1] != "start" || !running) {
-				n.die()
-				n.applied, o.standby[id] = 0, words[1] != "stop"
-			}
-		}
-	case is("hdfs haadmin") && !is("hdfs haadmin -getAll"):
-		if a := o.newestWriter(); a != nil {
-			o.finishOn(a.nameNode.id, history.Shutdown)
-			o.standby[a.nameNode.id] = true
-		}
-		id := int(last[2] - '1')
-		o.standby[id] = false
-		s := plainStep(history.Activate)
-		s.NameNode, s.Order = id, [history.MaxNodes]int(o.random.Perm(history.MaxNodes))
-		o.restarting = true // The NameNode read the finalized segments when it started.
-		o.finish(s)         // If this fails, the next status shows that the NameNode is down.
+		o.controlNameNode(host-history.MaxNodes, words[1])
+	case is("systemctl") && last == "hadoop-hdfs-zkfc":
+		o.zkfc[host-history.MaxNodes] = words[1] == "start"
+	case is("hdfs haadmin"):
+		o.startZKFCs() // The note of a failover says to start them.
+		o.activate(int(last[2] - '1'))
 	case is("hdfs dfsadmin") && o.newestWriter() != nil:
 		if outcome := o.finishOn(o.newestWriter().nameNode.id, history.Roll); outcome != done {
 			return errors.New(outcome)
@@ -257,7 +275,7 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		if words[1] != "start" {
 			n.crash(history.Stop)
 		}
-		if words[1] != "stop" {
+		if words[1] != "stop" && n != o.staysDown {
 			n.start()
 			time.Sleep(time.Second)
 		}
@@ -267,13 +285,7 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		}
 		n.disk.fix() // Only join reports this full disk, since a node does not measure space for a journal it lacks.
 	case is("journalnode fsck --repair"):
-		n.disk.markSuspect()
-		c, err := o.openCluster(n)
-		if err = errors.Join(err, mem.MkdirAll(os.TempDir(), 0o700)); err != nil {
-			return err
-		}
-		report, err := fsck.Repair{Cluster: c, Progress: func(int, int) {}, Show: func(fsck.Report) {}}.Directory(o.ctx, journalDir)
-		o.trace(" fsck --repair: %+v", report)
+		report, err := o.runRepair(n, fsck.Repair{})
 		// If several nodes are broken, every repair but the last does what it can and then reports that it cannot query
 		// the other nodes. That is not a failure.
 		if refusal := refusals(report); refusal != "" && len(report.Plan) == 0 {
@@ -289,8 +301,11 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		results, err := undo.Run(o.ctx, c, undo.Options{AcceptLoss: acceptLoss, Copy: chosen})
 		if err == nil && results[0].Refused != "" {
 			err = errors.New(results[0].Refused)
+		} else if err == nil {
+			o.hear(n, results[0].Next...)
 		}
 		return err
+	case is("journalnode edits dump"): // It changes nothing.
 	case is("mv "):
 		return mem.Rename(words[1], words[2])
 	case is("cp "):
@@ -301,64 +316,87 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 	return nil
 }
 
-var reportedLoss = regexp.MustCompile(`end at txid (\d+), and later edits`)
+// runJoin runs journalnode join --no-wait on n, and shows its output to the operator.
+func (o *outage) runJoin(n *node) error {
+	if err := o.world.runJoin(n); err != nil {
+		o.hear(n, err.Error())
+		return err
+	}
+	c, err := o.openCluster(n)
+	if err != nil {
+		return err
+	}
+	plans, err := join.Plans(o.ctx, c)
+	for _, p := range plans {
+		o.hear(n, p.Next)
+	}
+	return err
+}
 
-// acceptLossAndAllowVote checks that the edits that the question describes as lost really are lost, removes them from
-// the ledger, and runs allow-vote on n. It stops the node for the command because simulated nodes have no local socket.
-func (o *outage) acceptLossAndAllowVote(n *node, question string, acceptLoss bool) error {
-	found := reportedLoss.FindStringSubmatch(question)
-	if found == nil {
-		return errors.New("it does not say what is lost")
+// runRepair runs fsck --repair with the given options on the stopped node n, and shows its output to the operator.
+func (o *outage) runRepair(n *node, repair fsck.Repair) (report fsck.Report, err error) {
+	n.disk.markSuspect()
+	repair.Cluster, err = o.openCluster(n)
+	if err = errors.Join(err, n.disk.content().MkdirAll(os.TempDir(), 0o700)); err != nil {
+		return report, err
 	}
-	last, _ := strconv.ParseInt(found[1], 10, 64)
-	log := o.ledger.before(math.MaxInt64)
-	if lost := o.firstLost(); log.entries[last+1].bytes != nil {
-		if lost > max(last, log.image)+1 || lost == 0 && last >= log.image {
-			return fmt.Errorf("it gives up txid %d, which a node has", last+1)
-		}
-		if log.segments[log.entries[last+1].segment] > 0 && log.entries[last+1].segment <= last || last < log.image {
-			return errLossReported // The ledger cannot represent a segment with two ends, or an fsimage beyond the log.
-		}
-		o.killNameNodes()
-		o.ledger.replace(o.ledger.before(last + 1))
-		o.standby = [history.NameNodes]bool{}
-		o.count("outage: edits are given up")
+	repair.Progress = func(int, int) {}
+	repair.Show = func(fsck.Report) {}
+	report, err = repair.Directory(o.ctx, journalDir)
+	o.trace(" fsck --repair: %+v", report)
+	o.hear(n, report.Next...)
+	for _, f := range report.Findings {
+		o.hearWithRetry(n, f.Reason+". "+f.Next, func() {
+			repair.AcceptLoss = true
+			o.repairWhileStopped(n, repair)
+		})
 	}
-	if acceptLoss { // All nodes may have forgotten the earlier epochs.
-		clear(o.ledger.writers)
-		clear(o.ledger.begun)
-		clear(o.ledger.expectedStarts)
+	return report, err
+}
+
+// repairWhileStopped stops n, repairs it and starts it, unless the active NameNode needs that node.
+func (o *outage) repairWhileStopped(n *node, repair fsck.Repair) {
+	if n == o.staysDown || o.awaitSafe(n) != nil && o.isNeededForQuorum(n) {
+		return
 	}
 	n.crash(history.Stop)
-	defer n.start()
-	settings, _ := settingsOf(o.conf(n.id))
-	_, err := allowvote.Grant(settings,
-		allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "status says so", AcceptLoss: acceptLoss,
-			Dial: (&process{net: o.net, host: n.id}).dial}, slog.New(slog.DiscardHandler))
+	_, _ = o.runRepair(n, repair) // The next run of status shows what is left.
+	n.start()
+	time.Sleep(time.Second)
+	o.letDaemonsAct()
+}
+
+// runAllowVote runs allow-vote on n, and shows its output to the operator. It stops the node for the command, because simulated
+// nodes have no local socket.
+func (o *outage) runAllowVote(n *node, acceptLoss bool) error {
+	n.crash(history.Stop)
+	c, err := o.openCluster(n)
+	if err != nil {
+		return err
+	}
+	request := allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "it was advised", AcceptLoss: acceptLoss}
+	request.Dial = (&process{net: o.net, host: n.id}).dial
+	request.Cluster = c
+	result, err := allowvote.Grant(c.Settings, request, slog.New(slog.DiscardHandler))
+	if err != nil {
+		result = err.Error()
+	}
+	o.trace(" allow-vote on %s, with --accept-loss: %t: %s", history.Host(n.id), acceptLoss, result)
+	o.hearWithRetry(n, result, func() { _ = o.runAllowVote(n, true) })
+	n.start()
+	time.Sleep(time.Second)
+	o.letDaemonsAct()
 	return err
 }
 
 // status runs the status command. If nameNodes is set, the command's configuration lists the NameNodes, so that it
 // queries them too.
 func (o *outage) status(nameNodes bool) (status.Status, error) {
-	conf := o.conf(operatorHost)
-	if o.stopWebServers(); nameNodes {
-		define := func(key, value string) { conf.Defines = append(conf.Defines, hadoopconf.KV{Key: key, Value: value}) }
-		var names []string
-		for id, n := range o.nameNodes {
-			names = append(names, n.name())
-			define("dfs.namenode.rpc-address.ns."+n.name(), address(history.MaxNodes+id, 8020).String())
-			define("dfs.namenode.http-address.ns."+n.name(), address(history.MaxNodes+id, imagePort).String())
-			if n.active() != nil {
-				o.serveState(n, "active")
-			} else if o.standby[id] {
-				o.serveState(n, "standby")
-			}
-		}
-		define("dfs.nameservices", jid)
-		define("dfs.ha.namenodes.ns", strings.Join(names, ","))
+	open := o.world.openCluster
+	if nameNodes {
+		open = o.openCluster
 	}
-	c, err := admin.Open(o.ctx, admin.Options{Conf: conf, Timeout: 3 * time.Second, Dial: o.operator.dial})
+	c, err := open(nil)
 	if err != nil {
 		return status.Status{}, err
 	}
@@ -367,28 +405,4 @@ func (o *outage) status(nameNodes bool) (status.Status, error) {
 		return status.Status{}, err
 	}
 	return all[0], nil
-}
-
-// serveState opens a NameNode's ports and serves the parts of /jmx that status queries.
-func (o *outage) serveState(n *nameNode, state string) {
-	p := &process{net: o.net, host: history.MaxNodes + n.id}
-	o.webProcesses = append(o.webProcesses, p)
-	_, _ = p.listen("tcp", address(p.host, 8020).String()) // the addresses are valid
-	l, _ := p.listen("tcp", address(p.host, imagePort).String())
-	bean := map[string]any{"State": state, "FSState": "Operational", "ClusterId": "CID", "LastCheckpointTime": 0,
-		"JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d","MostRecentCheckpointTxId":"%d"}`,
-			max(n.applied, o.ledger.imageTxID()), o.ledger.imageTxID())}
-	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(out).Encode(map[string][]any{"beans": {bean}})
-	})}
-	o.servers = append(o.servers, server)
-	o.tasks.Go(func() { _ = server.Serve(l) })
-}
-
-func (o *outage) stopWebServers() {
-	for i, p := range o.webProcesses {
-		p.kill()
-		_ = o.servers[i].Close()
-	}
-	o.webProcesses, o.servers = nil, nil
 }

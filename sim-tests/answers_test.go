@@ -2,79 +2,183 @@ package simtests
 
 import (
 	"errors"
-	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/fsck"
 	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/sim-tests/history"
 )
 
 // answerQuestion acts on the question that status asks, following the section of the manual that the question refers
-// to. It returns errLossReported if the procedure needs a NameNode's directory, which the simulated NameNodes lack.
+// to. Where that section leaves the choice of a NameNode open, the operator makes the worst one. It returns errLossReported if
+// the procedure is a last resort, which the simulation does not model.
 func (o *outage) answerQuestion(s status.Status) error {
-	question := s.Question.Text
+	question, section := s.Question.Text, s.Question.Section
 	o.trace(" the operator decides: %s", s.Question)
-	o.count("outage: answers " + string(s.Question.Section))
-	switch s.Question.Section {
-	case remedy.StopNode:
-		return o.controlNameNodes("stop")
+	o.count("outage: answers " + string(section))
+	o.asked[section]++
+	switch section {
+	case remedy.StopNode, remedy.HiddenZKFC:
+		o.stopZKFCsAndNameNodes()
 	case remedy.RestartNameNode, remedy.HighPromise:
 		if !s.HasWriter() {
 			return errors.New("no NameNode is active, so the section does not apply")
 		}
-		return o.controlNameNodes("restart")
-	case remedy.RefusedStart, remedy.StandbyAhead: // A restart makes the NameNode forget a dropped transaction.
-		return o.restartAndActivate()
+		o.controlNameNodes("restart")
+	case remedy.RefusedStart:
+		return o.answerRefusal(question)
+	case remedy.StandbyAhead, remedy.ActiveAhead:
+		o.answerAhead()
 	case remedy.Bootstrap, remedy.AfterInitialize: // A simulated NameNode always starts from the newest fsimage.
-		if strings.Contains(question, "active last") {
-			return o.restartAndActivate()
+		if !strings.Contains(question, "active last") {
+			o.controlNameNodes("start")
+			return nil
 		}
-		return o.controlNameNodes("start")
+		o.activateLastActive()
 	case remedy.Format:
 		return o.undoOnOneNode(s)
+	case remedy.Overlap:
+		return o.answerOverlap(s)
 	case remedy.LostDisks:
-		if s.Has(diagnose.Purged) && o.firstLost() > 0 { // The NameNode reports a gap.
+		if s.Has(diagnose.Purged, diagnose.Hole) && o.asked[section] > 2+o.size { // The NameNode still cannot become active.
 			return errLossReported
 		}
 		if !strings.Contains(question, "allowed to vote") {
-			return o.restartAndActivate()
+			o.activateLastActive()
+			return nil
 		}
-		allLost := strings.Contains(question, "do you accept the loss")
-		return errors.Join(o.controlNameNodes("stop"), o.acceptLossAndAllowVote(o.nodes[hostsIn(question)[0]], question, allLost))
+		o.stopZKFCsAndNameNodes()
+		return o.runAllowVote(o.nodes[hostsIn(question)[0]], strings.Contains(question, "do you accept the loss"))
 	case remedy.LastEdits:
-		if o.mayHaveLostEdits() {
-			return errLossReported
-		}
-		return errors.Join(o.controlNameNodes("stop"), o.withNodesStopped(question, "journalnode fsck --repair"))
+		return o.answerLastEdits(question)
 	case remedy.MissingSegments:
-		if o.firstLost() > 0 || len(s.NameNodesIn(admin.NameNodeDown)) == 0 {
+		inImage := o.firstLost() == 0 || o.disaster != nil && int64(findingOf(s, diagnose.Hole).Range.Last) <= o.ledger.imageTxID()
+		if !inImage || len(s.NameNodesIn(admin.NameNodeDown)) == 0 {
 			return errLossReported
 		}
-		return o.controlNameNodes("start")
+		o.startAnyNameNode() // Each of them has the later fsimage.
+		o.controlNameNodes("start")
 	case remedy.CopiedFiles:
 		node := s.NodesAt(address(hostsIn(question)[0], rpcPort).String())[0]
 		return o.withNodesStopped(question, node.WorstFault().Remedy(journalDir).Command)
 	case remedy.NotFetched: // The gaps are harmless.
-		return nil
 	case remedy.Reinitialize, remedy.SaveNamespace:
 		return errLossReported
+	default:
+		return errors.New("the operator cannot answer that")
 	}
-	return errors.New("the operator cannot answer that")
+	return nil
 }
 
-func (o *outage) controlNameNodes(verb string) error {
-	return o.executeOn(operatorHost, remedy.Step{Command: "systemctl " + verb + " hadoop-hdfs-namenode"})
+// stopZKFCsAndNameNodes is the first step of several sections. If the last active NameNode's directory is lost, the standby
+// saves its namespace first.
+func (o *outage) stopZKFCsAndNameNodes() {
+	o.stopZKFCs()
+	for id, n := range o.nameNodes {
+		if o.standby[id] && n.applied > o.lastActive().lastOwnTxID() {
+			o.ledger.takeImage(n.applied)
+		}
+	}
+	o.controlNameNodes("stop")
 }
 
-func (o *outage) restartAndActivate() error {
-	activate := fmt.Sprint("hdfs haadmin -transitionToActive nn", 1+o.random.IntN(history.NameNodes))
-	return errors.Join(o.controlNameNodes("restart"), o.executeOn(operatorHost, remedy.Step{Command: activate}))
+// activateLastActive follows "Most disks were lost". If the NameNode reports a gap, it gets the other one's files.
+func (o *outage) activateLastActive() {
+	o.stopZKFCsAndNameNodes()
+	n := o.lastActive()
+	if o.activateOnly(n.id); n.failure != nil && strings.Contains(n.failure.Error(), "gap") {
+		for _, other := range o.nameNodes {
+			maps.Copy(n.directory, other.directory)
+		}
+		o.activateOnly(n.id)
+	}
+}
+
+// answerRefusal follows "Can't start a log segment at txid".
+func (o *outage) answerRefusal(question string) error {
+	switch {
+	case strings.Contains(question, "active last") && o.aborted != o.lastActive():
+		o.activateLastActive()
+	case o.disaster != nil:
+		return errNeedsSocket
+	default: // A restart makes the NameNode forget a dropped transaction.
+		o.stopZKFCs()
+		o.controlNameNodes("restart")
+		o.startAnyNameNode()
+	}
+	return nil
+}
+
+// answerAhead follows "A standby is ahead" and "The active NameNode is ahead". Outside a disaster, the NameNode is ahead only by
+// a dropped transaction, which it must not save.
+func (o *outage) answerAhead() {
+	if o.disaster == nil {
+		o.controlNameNodes("stop")
+	}
+	o.activateLastActive()
+}
+
+// answerLastEdits follows "No node has the last edits". Only in a disaster do the NameNodes' directories play a part.
+func (o *outage) answerLastEdits(question string) error {
+	o.stopZKFCsAndNameNodes()
+	switch asked := o.asked[remedy.LastEdits]; {
+	case o.disaster == nil && !o.mayHaveLostEdits():
+		return o.withNodesStopped(question, "journalnode fsck --repair")
+	case o.disaster == nil:
+		return errLossReported
+	default:
+		for _, host := range hostsIn(question) {
+			n := o.nodes[host]
+			repair := fsck.Repair{AcceptLoss: asked > 1}
+			if asked < 3 {
+				repair.From = []fsck.Source{nameDirectory{o.lastActive(), n.contents().Info}}
+			}
+			o.repairWhileStopped(n, repair)
+		}
+	}
+	return nil
+}
+
+// answerOverlap follows "Invalid log manifest". It cuts the older segment, which a working NameNode would not need either.
+func (o *outage) answerOverlap(s status.Status) error {
+	o.stopZKFCs()
+	if a := o.newestWriter(); a != nil && o.saveNamespace(a.nameNode) != nil {
+		return nil // The NameNode has aborted, and the operator continues only after a step has succeeded.
+	}
+	writer := o.newestWriter()
+	o.stopZKFCsAndNameNodes()
+	overlap := findingOf(s, diagnose.Overlap).Overlap
+	older, overwritten := overlap.Ranges()
+	for _, host := range hostsIn(s.Question.Text) {
+		n := o.nodes[host]
+		n.crash(history.Stop)
+		file := n.disk.read(overlap.Older)
+		n.put(storage.FinalizedName(older.First, overwritten.First-1), file[:history.Frames(file)[overwritten.First-older.First].At])
+		n.put(overlap.Older, nil)
+		n.start()
+	}
+	time.Sleep(settleTime)
+	if s, err := o.status(true); err == nil && (writer != nil || s.Dependable() >= s.Majority) {
+		o.activateLastActive()
+	}
+	return nil
+}
+
+// findingOf returns the first finding with the given cause, or the zero value.
+func findingOf(s status.Status, cause diagnose.Cause) diagnose.Finding {
+	if i := slices.IndexFunc(s.Findings, func(f diagnose.Finding) bool { return f.Cause == cause }); i >= 0 {
+		return s.Findings[i]
+	}
+	return diagnose.Finding{}
 }
 
 // withNodesStopped stops each node that the text names, runs the command unless it is empty, and starts the node.
@@ -88,7 +192,7 @@ func (o *outage) withNodesStopped(text, command string) error {
 
 // undoOnOneNode runs undo-format on one node that still needs it, preferring a node that can vote after the undo.
 func (o *outage) undoOnOneNode(s status.Status) error {
-	plan := s.Findings[0].Undo
+	plan := findingOf(s, diagnose.Formatted).Undo
 	command := "journalnode undo-format"
 	if plan.DiscardsEdits {
 		command += " --accept-loss"
@@ -105,5 +209,6 @@ func (o *outage) undoOnOneNode(s status.Status) error {
 	if chosen < 0 {
 		return errors.New("no node has anything to undo")
 	}
-	return errors.Join(o.controlNameNodes("stop"), o.withNodesStopped(s.Polls.Now.Nodes[chosen].Address, command))
+	o.stopZKFCsAndNameNodes()
+	return o.withNodesStopped(s.Polls.Now.Nodes[chosen].Address, command)
 }

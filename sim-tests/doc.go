@@ -22,6 +22,9 @@
 //	inquorum           the accuracy of /in-quorum and safe-to-restart
 //	outage, advice,    an on-call operator who follows the advice of the status command
 //	answers
+//	hearsay            the same operator, following any other text that gojn has shown
+//	daemons            the NameNodes' directories, their ZKFCs and systemd during an outage
+//	disaster           outages in which most nodes lose edits, and what counts as a loss in them
 //	regressions*       histories for bugs that the simulation has found
 //	planted*           deliberate bugs that the simulation must detect
 //	scripted           fixed scenarios for rules that random histories do not exercise

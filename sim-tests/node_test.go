@@ -229,6 +229,9 @@ func (l nodeLog) Handle(_ context.Context, r slog.Record) error {
 	if r.Message == "accepted recovery" && strings.Contains(attributes(r), "downloaded=true") {
 		l.process.cachedFrom, l.process.cachedTo = 0, 0
 	}
+	if hear := l.world.overhear; hear != nil && r.Level >= slog.LevelWarn {
+		hear(l.process.host, r.Message+attributes(r))
+	}
 	if l.world.traces != nil {
 		l.world.trace("  %s: %s%s", history.Host(l.process.host-l.world.base), r.Message, attributes(r))
 	}

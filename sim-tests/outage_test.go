@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"regexp"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
 	"gojn/internal/fault"
 	"gojn/servlet"
@@ -35,7 +35,8 @@ var outages = flag.Int("sim.outages", 120, "how many seeds TestOutagesWithOperat
 // TestOutagesWithOperator: after a history and further faults, all reports about a node agree. An operator who runs the commands
 // that status recommends, and answers its questions according to the manual, either gets an active NameNode or learns
 // which edits are lost. No recommended command refuses to run, and a healthy cluster never raises an alarm, even during
-// a failover.
+// a failover. No edit is lost that a NameNode's directory or a running node has, although the operator also follows any
+// other text that gojn shows, and leaves the ZKFCs running until told to stop them.
 func TestOutagesWithOperator(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
@@ -49,7 +50,7 @@ func TestOutagesWithOperator(t *testing.T) {
 		return *keepGoing || f.Rule == ""
 	})
 	t.Log(total.text(time.Since(began)))
-	for _, h := range incidents {
+	for _, h := range slices.Concat(incidents, olderFaults, losses) {
 		if total.counts["outage: "+h.name] == 0 && !t.Failed() && *outages >= 100 {
 			t.Errorf("never reached: %s", h.name)
 		}
@@ -60,18 +61,23 @@ func TestOutagesWithOperator(t *testing.T) {
 // happened.
 type outage struct {
 	*repairOperator
-	// standby marks the NameNodes that are running but not active.
-	standby      [history.NameNodes]bool
-	webProcesses []*process // processes that serve /jmx for the running NameNodes
-	servers      []*http.Server
+	daemons
+	hearsay
+	// staysDown is a node whose machine is lost, until the operator replaces it. It may be nil.
+	staysDown *node
+	// asked counts the questions of status by their section of the manual.
+	asked map[remedy.Section]int
+}
+
+// An incident is a fault that an outage inflicts, mostly on the given node.
+type incident struct {
+	name string
+	do   func(*outage, *node)
 }
 
 // incidents lists the incidents that an outage inflicts on a healthy cluster. They go beyond the faults of a history:
 // some need an operator, and some lose edits.
-var incidents = []struct {
-	name string
-	do   func(*outage, *node)
-}{
+var incidents = []incident{
 	{"a node is killed", func(_ *outage, n *node) { n.crash(history.Kill) }},
 	{"a disk is full", func(_ *outage, n *node) { n.disk.fill(1) }},
 	{"a disk hangs", func(_ *outage, n *node) { n.disk.withLock(func() { n.disk.hangs = true }) }},
@@ -108,14 +114,18 @@ var incidents = []struct {
 	}},
 }
 
-// runOutage runs the operator's recovery at the end of a history and returns its outcome. About half of the seeds start
-// from the state that the history left. The others let the cluster recover and then inflict new incidents.
+// runOutage runs the operator's recovery at the end of a history and returns its outcome. A third of the seeds start
+// from the state that the history left. The others let the cluster recover, and then inflict new incidents or a disaster.
 func (w *world) runOutage(seed uint64) string {
-	o := &outage{repairOperator: &repairOperator{world: w, random: rand.New(rand.NewPCG(seed, 3)), reverted: map[*node]bool{}}}
-	defer o.stopWebServers()
-	if seed%2 == 0 || w.unfinished != nil || w.oneMissedRollback() {
+	o := &outage{repairOperator: &repairOperator{world: w, random: rand.New(rand.NewPCG(seed, 3)), reverted: map[*node]bool{}},
+		asked: map[remedy.Section]int{}}
+	defer o.unpublish()
+	if seed%3 > 0 || w.unfinished != nil || w.oneMissedRollback() {
 		if outcome := w.settle(); outcome != done || !o.allHealthy() {
 			return outcome
+		}
+		if seed%3 == 2 && !w.halfUpgraded() {
+			return o.runDisaster()
 		}
 		o.checkInQuorumDuringFailover()
 		for i := range 1 + o.random.IntN(3) {
@@ -146,6 +156,10 @@ func (w *world) runOutage(seed uint64) string {
 	}
 	time.Sleep(2 * settleTime)
 	o.checkAgreement()
+	if wiped := slices.DeleteFunc(slices.Clone(w.nodes[:w.size]), (*node).retainsState); len(wiped) >= history.Majority(w.size) {
+		o.beginDisaster()
+	}
+	o.chooseDaemons()
 	return o.followAdvice()
 }
 

@@ -44,6 +44,7 @@ type finder struct {
 
 func inWorld(world, row string) finder { return finder{world: world, row: row} }
 func bySeed(seed uint64) finder        { return finder{seed: seed} }
+func byOutage(number uint64) finder    { return finder{seed: firstOutageSeed + number} }
 
 // faultVariable is the environment variable that enables one fault in a binary built with all planted faults.
 const faultVariable = "GOJN_PLANTED_FAULT"
@@ -102,8 +103,12 @@ func findInWorld(t *testing.T, binary string, by finder) {
 // detected the fault before, which saves time until the generator changes.
 func findBySeeds(t *testing.T, binary string, by finder) {
 	var found seedResult
+	first := uint64(1)
+	if by.seed >= firstOutageSeed {
+		first += firstOutageSeed
+	}
 	goOn := func(f seedResult) bool {
-		if f.Rule != "" && f.Seed <= seedsPerFault && run(t, history.Generate(f.Seed), nil).Rule == "" {
+		if f.Rule != "" && f.Seed < first+seedsPerFault && run(t, history.Generate(f.Seed), nil).Rule == "" {
 			found = f
 		}
 		return found.Rule == ""
@@ -112,7 +117,7 @@ func findBySeeds(t *testing.T, binary string, by finder) {
 		runSeeds(t.Context(), binary, by.seed, 1, goOn)
 	}
 	if found.Rule == "" {
-		runSeeds(t.Context(), binary, 1, seedsPerFault, goOn)
+		runSeeds(t.Context(), binary, first, seedsPerFault, goOn)
 	}
 	if found.Rule == "" {
 		t.Fatalf("%d histories have not found it", seedsPerFault)

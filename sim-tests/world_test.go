@@ -35,6 +35,10 @@ type world struct {
 	// restarting is set if the NameNode that takes over has just been restarted, and so has read the finalized segments
 	// in full during startup.
 	restarting bool
+	// disaster is set once most nodes may lose edits. It then replaces the ledger as the judge.
+	disaster *disaster
+	// overhear, if not nil, receives the warnings in the nodes' logs.
+	overhear func(node int, text string)
 	administration
 	followers
 
@@ -111,7 +115,7 @@ func newWorld(ctx context.Context, h history.History, traces io.Writer) *world {
 func (w *world) build(fail func(rule, format string, args ...any)) {
 	w.operator, w.ledger, w.Counts = &process{net: w.net, host: w.base + operatorHost}, newLedger(fail), map[string]int{}
 	for id := range w.nameNodes {
-		w.nameNodes[id] = &nameNode{world: w, id: id}
+		w.nameNodes[id] = &nameNode{world: w, id: id, directory: map[int64]ownEdit{}}
 	}
 	for id := range w.nodes {
 		w.nodes[id] = &node{world: w, id: id, disk: newDisk(w.net.seed + uint64(id))}

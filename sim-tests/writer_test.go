@@ -27,12 +27,13 @@ type nameNode struct {
 	id    int
 
 	mu          sync.Mutex
-	writer      *writer       // current process, or nil
-	applied     int64         // last txid read or written
-	uncommitted int64         // last txid read from an uncommitted stream
-	busy        chan struct{} // closed when the latest step has finished
-	failure     error         // error of the latest step
-	held        []chan bool   // held calls and responses; each receives true to proceed or false to be dropped
+	writer      *writer           // current process, or nil
+	applied     int64             // last txid read or written
+	uncommitted int64             // last txid read from an uncommitted stream
+	busy        chan struct{}     // closed when the latest step has finished
+	failure     error             // error of the latest step
+	directory   map[int64]ownEdit // the edits that it has written itself, by txid
+	held        []chan bool       // held calls and responses; each receives true to proceed or false to be dropped
 }
 
 func (n *nameNode) name() string { return history.Host(history.MaxNodes + n.id) }
@@ -196,11 +197,14 @@ func (w *writer) activate(p *plan, before func() error) (err error) {
 		return err
 	}
 	for read := 1; read > 0; {
-		if read, err = w.tail(p, w.world.CatchUpInProgress && !w.world.restarting); err != nil && !errors.Is(err, errNotListed) {
+		read, err = w.tail(p, w.world.CatchUpInProgress && !w.world.restarting)
+		if w.world.disaster != nil && n.readOwnEdits() {
+			read = 1
+		} else if err != nil && !errors.Is(err, errNotListed) {
 			return err
 		}
 	}
-	if err := w.ctx.Err(); err != nil {
+	if err := cmp.Or(w.ctx.Err(), n.checkOwnEditsRead()); err != nil {
 		return err
 	}
 	if err := before(); err != nil {
@@ -212,7 +216,7 @@ func (w *writer) activate(p *plan, before func() error) (err error) {
 	}
 	right := w.world.ledger.next()
 	skips := w.next > right
-	w.misled = w.next != right
+	w.misled = w.next != right && w.world.disaster == nil
 	if w.misled && (w.outlivedDisk || skips && w.looksNew()) {
 		w.world.count(cannotKnow + errEndUnknown.Error())
 		return errEndUnknown
@@ -375,6 +379,7 @@ func (w *writer) startSegment(p *plan) error {
 	}
 	w.segment = first
 	w.world.ledger.recordSegmentStart(w)
+	w.world.checkNothingLost(w)
 	return nil
 }
 
@@ -413,6 +418,7 @@ func (w *writer) write(p *plan, op byte, count, size int) error {
 func (w *writer) send(p *plan, frames []history.Frame) error {
 	segment := w.segment
 	w.world.ledger.recordSend(w, frames...)
+	w.nameNode.writeOwnEdits(segment, frames)
 	if err := quorumSend(w, p, "journal", writePolicy, func(c *channel) error { return c.sendEdits(p, segment, frames) }); err != nil {
 		return err
 	}
@@ -421,6 +427,9 @@ func (w *writer) send(p *plan, frames []history.Frame) error {
 	w.nameNode.applied = w.next - 1
 	w.world.ledger.recordAcknowledged(w, frames)
 	w.world.record(nil, frames)
+	if d := w.world.disaster; d != nil {
+		d.acknowledged = w.next - 1
+	}
 	return nil
 }
 
