@@ -367,15 +367,16 @@ var plantedFaults = []plantedFault{
 		"internal/cluster/quorum/writer.go", "|| in >= Majority(nodes)« || FAULT && in+1 >= Majority(nodes)»"}},
 
 	// What an operator is told
-	{"a wiped node advises allow-vote, which ignores the ZKFCs", byOutage(1), []string{
+	{"a wiped node advises allow-vote, and nothing minds the ZKFCs", byOutage(127), []string{
+		"internal/admin/remedy/lastedits.go", "if «FAULT || »!a.HasSeveralCandidates() || (!endangered",
 		srcHelp, "«if FAULT { return `run 'journalnode allow-vote --reason TEXT ns'` }\n»\t\treturn \"do as 'journalnode status' says: ",
 		"internal/admin/diagnose/preconditions.go", "case «FAULT, »!votes.mayLackEdits(d.Majority):"}},
-	{"a wiped node advises starting a NameNode", byOutage(1), []string{
+	{"a wiped node advises starting a NameNode", byOutage(67), []string{
 		srcHelp, "«if FAULT { return `roll the edits, or start a NameNode` }\n»\t\treturn fault.Roll + \" if a NameNode is active"}},
-	{"fsck advises starting a NameNode", byOutage(1), []string{
+	{"fsck advises starting a NameNode", byOutage(67), []string{
 		"internal/admin/fsck/plan.go", "«if FAULT { p.next = []string{`start a NameNode`} }\n»\t\t\tif err := m.SetPromise(decision.Fence)"}},
-	{"an old gap hides that most nodes may have lost edits", byOutage(1), []string{
+	{"an old gap hides that most nodes may have lost edits", byOutage(10), []string{
 		"internal/admin/diagnose/lastedits.go", "if «FAULT && len(d.holes()) > 0 || »hasTakenOver ||"}},
-	{"status restarts an active NameNode that is ahead", byOutage(1), []string{
+	{"status restarts an active NameNode that is ahead", byOutage(58), []string{
 		"internal/admin/diagnose/namenodes.go", "if «FAULT || »!d.HasSeveralCandidates() || findForeignNameNode(d)"}},
 }
