@@ -174,10 +174,13 @@ func (c *connection) groups(ctx context.Context, conf *hadoopconf.LDAP, user str
 func (c *connection) bind(user hadoopconf.LDAPUser) error {
 	request := &ldap.SimpleBindRequest{Username: user.Name, Password: user.Password, AllowEmptyPassword: true}
 	if _, err := c.ldap.SimpleBind(request); err != nil {
-		return fmt.Errorf("the bind as '%s' failed: %w", user.Name, err)
+		return fmt.Errorf("%w as '%s' failed: %w", errBind, user.Name, err)
 	}
 	return nil
 }
+
+// errBind marks the errors of a bind.
+var errBind = errors.New("the bind")
 
 // find returns the entries under base that match filter. Like JNDI, it follows aliases but not referrals. If a limit or
 // a referral ends the search early, it returns the entries found so far.

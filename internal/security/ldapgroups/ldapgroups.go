@@ -109,8 +109,10 @@ func (d *Directory) Groups(ctx context.Context, user string) ([]string, error) {
 	}
 }
 
+// isRefusedBind reports whether the server has rejected the bind user. Some servers answer with noSuchObject for an unknown user,
+// which the JDK also turns into an AuthenticationException (LdapCtx.mapErrorCode). In a search that code means a wrong base.
 func isRefusedBind(err error) bool {
-	return ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials)
+	return errors.Is(err, errBind) && ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials, ldap.LDAPResultNoSuchObject)
 }
 
 // runAttempt looks up user on the server with the given index, and adds the server's address to any error.

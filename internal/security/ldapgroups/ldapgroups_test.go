@@ -83,6 +83,9 @@ func (s *server) serve(conn net.Conn) {
 			if op.Children[2].Data.String() == "right" && !s.locked.Load() {
 				code = 0
 			}
+			if op.Children[1].Data.String() == "cn=unknown" {
+				code = ldap.LDAPResultNoSuchObject
+			}
 			answer(result(ldap.ApplicationBindResponse, code))
 			continue
 		}
@@ -307,6 +310,18 @@ func TestBindUsers(t *testing.T) {
 	if got := s.binds.Load(); got != 3 {
 		t.Errorf("%d binds with a wrong password", got)
 	}
+}
+
+// TestBindUsers_Unknown: result code 32 selects the next bind user after a bind, but not after a search.
+func TestBindUsers_Unknown(t *testing.T) {
+	conf := settings(listen(t, (&server{entries: people}).serve))
+	conf.BindUsers = slices.Insert(conf.BindUsers, 0, hadoopconf.LDAPUser{Name: "cn=unknown", Password: "right"})
+	wantGroups(t, t.Context(), open(conf), "One")
+
+	s := &server{code: ldap.LDAPResultNoSuchObject}
+	conf = settings(listen(t, s.serve))
+	conf.BindUsers = append(conf.BindUsers, hadoopconf.LDAPUser{Name: "cn=locked", Password: "wrong"})
+	wantError(t, t.Context(), conf, "the search below", true)
 }
 
 // TestErrorClassification: FailsInJavaToo is true only for errors that the Java JournalNode is known to have too.
