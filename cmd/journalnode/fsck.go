@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -12,9 +13,12 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/edits"
 	"gojn/internal/admin/fsck"
 	"gojn/internal/admin/owner"
+	"gojn/internal/base/shell"
+	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/storage/vfs"
@@ -128,6 +132,9 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		repair.From = append(repair.From, source)
 	}
 	if t.Bool("repair") && !repair.DryRun {
+		if roots, err = withoutRootsCopies(t, cluster, roots); err != nil {
+			return nil, err
+		}
 		if repair.FS, err = becomeOwnerOfAll(roots); err != nil {
 			return nil, err
 		}
@@ -144,6 +151,28 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		}
 	}
 	return reports, nil
+}
+
+// withoutRootsCopies leaves out the directories that root owns, such as a copy ns1.bak, if the others belong to the node's user.
+// One process cannot repair both, because it must give up root's rights. It fails if such a directory is a journal in use.
+func withoutRootsCopies(t *tool, cluster *admin.Cluster, roots []string) ([]string, error) {
+	own := slices.DeleteFunc(slices.Clone(roots), owner.BelongsToRoot)
+	if len(own) == 0 {
+		return roots, nil
+	}
+	for _, root := range roots {
+		isThis := func(j peers.Journal) bool { return j.ID == filepath.Base(root) }
+		switch {
+		case slices.Contains(own, root):
+		case cluster != nil && slices.ContainsFunc(cluster.Journals, isThis):
+			return nil, errors.New(cmp.Or(owner.RootWarning(filepath.Dir(root), root), root+" belongs to root") +
+				"; or repair one journal at a time, with --journal")
+		default:
+			t.notef("note: %s is skipped, because root owns it. To repair it, run %s as root",
+				root, shell.Cite("journalnode fsck --repair "+shell.Quote(root)))
+		}
+	}
+	return own, nil
 }
 
 // becomeOwnerOfAll makes root act as the owner of the journals, and returns the file system in which to repair them. It

@@ -23,6 +23,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/owner"
 	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
 	"gojn/internal/base/shell"
@@ -94,6 +95,9 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	jid := path.Base(r.Root)
 	nextStep := ""
 	allow := func(p journal.Permission) error { return sendPermission(r, p) }
+	if err := owner.RemoveForeignLock(r.FS, r.Root); err != nil && !errors.Is(err, vfs.ErrLocked) {
+		return "", err
+	}
 	j, err := journal.OpenJournal(journal.Env{FS: r.FS, Clock: admin.Clock{}, LockOwner: jnserver.LockOwner()}, jid, r.Root)
 	if err == nil {
 		defer func() { err = errors.Join(err, j.Close()) }()

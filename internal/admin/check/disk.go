@@ -168,7 +168,7 @@ func probeDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 
 func checkJournal(ctx context.Context, s *subject, root string) {
 	if err := checkPermissions(root); err != nil {
-		s.addf(Failed, "%v; %s", err, mounts.Remedy(err, root, ownershipRemedy(root)))
+		s.addf(Failed, "%v; %s", err, mounts.Remedy(err, root, owner.Remedy(vfs.OS(), root)))
 		return
 	}
 	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {
@@ -189,16 +189,6 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 			report.Copies, segments, shell.Quote(root))
 	}
 	s.okf("its metadata is valid, and %d of %d segments were verified", report.Copies, segments)
-}
-
-// ownershipRemedy returns the fix for files in root that the current user cannot use. The command is complete only if that
-// user owns root, and so is probably the service's.
-func ownershipRemedy(root string) string {
-	if owner.Check(vfs.OS(), root) != nil {
-		return "run the check as the service user; if that user does not own all files, first run: chown -R USER " + shell.Quote(root+"/")
-	}
-	command := fmt.Sprintf("chown -R %d %s", os.Geteuid(), shell.Quote(root+"/"))
-	return "all files must belong to the service user, and be accessible to that user: run " + shell.Cite(command) + " as root"
 }
 
 // checkPermissions verifies that the current user has the permissions that a node needs on everything under root. It

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/owner"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
@@ -85,6 +86,8 @@ type directory struct {
 	last storage.TxID
 	// damaged lists the corrupt segments.
 	damaged []storage.Segment
+	// denied lists the finalized segments that the current user may not read.
+	denied  []storage.Segment
 	changed bool // a segment file disappeared during the check
 }
 
@@ -154,7 +157,10 @@ func (d *directory) checkSegment(s storage.Segment) {
 	case errors.Is(err, fs.ErrNotExist) && isAbsent(d.fs, filepath.Join(d.root, "current", s.Name)):
 		d.changed = true // the segment was finalized or purged after it was listed
 	case errors.Is(err, fs.ErrNotExist), isEnvironmentError(err):
-		r.addf(d.root, Unchecked, txids, "%v", err).Next = recheckAdvice(d.root)
+		if errors.Is(err, fs.ErrPermission) && !s.InProgress {
+			d.denied = append(d.denied, s)
+		}
+		r.addf(d.root, Unchecked, txids, "%v", err).Next = d.recheckAdvice(err)
 	default:
 		d.damaged = append(d.damaged, s)
 		if s.InProgress {
@@ -189,8 +195,12 @@ func isEnvironmentError(err error) bool {
 	return ok && !slices.Contains([]syscall.Errno{syscall.ENOENT, syscall.EIO, syscall.EBADMSG}, errno)
 }
 
-func recheckAdvice(root string) string {
-	return "fix the cause, or switch to the node's user, and run " + quotedCommand("fsck", root)
+// recheckAdvice returns the advice for a file that could not be read because of err.
+func (d *directory) recheckAdvice(err error) string {
+	if errors.Is(err, fs.ErrPermission) {
+		return owner.Remedy(d.fs, d.root) + "; then run " + quotedCommand("fsck", d.root)
+	}
+	return "fix the cause, and run " + quotedCommand("fsck", d.root)
 }
 
 // checkMetadataWithRetry calls checkMetadata, and retries once if it finds a problem, because a running node may have
@@ -214,7 +224,7 @@ func checkMetadata(fsys vfs.FS, root string) *directory {
 		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "start the node, and run " + quotedCommand("fsck", root)
 		return d
 	case d.unreadable != nil:
-		r.addf(root, Unchecked, storage.Range{}, "%v", d.unreadable).Next = recheckAdvice(root)
+		r.addf(root, Unchecked, storage.Range{}, "%v", d.unreadable).Next = d.recheckAdvice(d.unreadable)
 		return d
 	case empty && isAbsent(fsys, filepath.Join(root, "previous")):
 		d.unreadable = errors.New("not formatted")
@@ -229,7 +239,7 @@ func checkMetadata(fsys vfs.FS, root string) *directory {
 	for _, err := range errs {
 		if isEnvironmentError(err) {
 			d.unreadable = err
-			r.addf(root, Unchecked, storage.Range{}, "%v", err).Next = recheckAdvice(root)
+			r.addf(root, Unchecked, storage.Range{}, "%v", err).Next = d.recheckAdvice(err)
 		} else if err != nil {
 			r.addf(root, State, storage.Range{}, "%v", err).Next = repairAdvice("", root)
 		}

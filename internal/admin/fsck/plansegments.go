@@ -111,7 +111,7 @@ func (p *plan) hasFinalizedVersion(open storage.Segment) bool {
 func (p *plan) planSegments(all bool) {
 	d := p.dir
 	local := finalizedByRange(p.localSource())
-	damaged := admin.Finalized(d.damaged)
+	damaged := admin.Finalized(slices.Concat(d.damaged, d.denied))
 	oldest := admin.Quorum{Nodes: append(slices.Clip(p.view.others), d.asNode())}.First()
 	committed := p.committed()
 	if len(d.Segments) > 0 {
@@ -193,6 +193,11 @@ func (p *plan) fetch(ctx context.Context, m *offline.Dir, r storage.Range, local
 	case write == nil:
 		p.refusef(r, "add --from with a NameNode's directory. If none has the segment, see "+string(remedy.LostEdits),
 			"no reachable node or --from path has an intact copy")
+	case len(local) > 0 && slices.Contains(p.dir.denied, local[0].segment): // Such a file can be kept only by moving it.
+		if err := m.RemoveSegment(local[0].segment); err != nil {
+			return err
+		}
+		return p.install(m, local[0].segment, write)
 	case len(local) > 0:
 		return p.install(m, local[0].segment, write)
 	default:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -42,6 +43,11 @@ type Repair struct {
 // can be run again.
 func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error) {
 	o.FS = cmp.Or(o.FS, localFS(o.Cluster))
+	defer func() {
+		if errors.Is(err, fs.ErrPermission) {
+			err = fmt.Errorf("%w; %s", err, owner.Remedy(o.FS, root))
+		}
+	}()
 	var m *offline.Dir
 	if !o.DryRun {
 		if m, err = o.lock(root); err != nil {
@@ -88,7 +94,11 @@ func (o Repair) lock(root string) (*offline.Dir, error) {
 	if err := owner.Check(o.FS, root); err != nil {
 		return nil, err
 	}
-	m, err := offline.Lock(o.FS, root, jnserver.LockOwner(), time.Now())
+	var m *offline.Dir
+	err := owner.RemoveForeignLock(o.FS, root)
+	if err == nil {
+		m, err = offline.Lock(o.FS, root, jnserver.LockOwner(), time.Now())
+	}
 	if errors.Is(err, vfs.ErrLocked) {
 		return nil, fmt.Errorf("a running node has %s open: %s", root, fault.StopSafely)
 	}

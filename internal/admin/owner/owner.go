@@ -4,12 +4,14 @@
 //	owner.go   finds and checks the owner of a directory
 //	become.go  gives up root's rights
 //	keep.go    keeps access to files that only root can reach
+//	lock.go    takes over an in_use.lock that root has left behind
 //
 // The tests that change the user of a process are in cmd/journalnode.
 package owner
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -113,10 +115,12 @@ func Check(fsys vfs.FS, dir string) error {
 		return err
 	}
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok && int(stat.Uid) != os.Geteuid() {
-		return fmt.Errorf("%s belongs to user id %d: run the command as that user", dir, stat.Uid)
+		return fmt.Errorf("%s belongs to user id %d: %w", dir, stat.Uid, errNotOwner)
 	}
 	return nil
 }
+
+var errNotOwner = errors.New("run the command as that user")
 
 // RootWarning returns a warning with the fix if root owns an edits directory or one of the given journal directories in
 // it. Otherwise it returns "". The fix is not recursive for the edits directory, which may have other contents.
@@ -143,10 +147,22 @@ func RootWarning(editsDir string, journalDirs ...string) string {
 
 // onlyRootCanWrite reports whether dir belongs to root, and is not shared with a group as a container's volume is.
 func onlyRootCanWrite(dir string) bool {
-	o, err := ownerOf(dir)
-	if err != nil || o.uid != rootUID {
-		return false
-	}
 	info, err := os.Stat(dir)
-	return err == nil && info.IsDir() && info.Mode()&0o022 == 0
+	return err == nil && BelongsToRoot(dir) && info.IsDir() && info.Mode()&0o022 == 0
+}
+
+// Remedy returns the fix for files in the journal directory root that the current user cannot use. The command is complete only
+// if that user owns root, and so is probably the service's.
+func Remedy(fsys vfs.FS, root string) string {
+	if Check(fsys, root) != nil {
+		return "run the command as the service user; if that user does not own all files, first run: chown -R USER " + shell.Quote(root+"/")
+	}
+	command := fmt.Sprintf("chown -R %d %s", os.Geteuid(), shell.Quote(root+"/"))
+	return "all files must belong to the service user, and be accessible to that user: run " + shell.Cite(command) + " as root"
+}
+
+// BelongsToRoot reports whether root owns dir.
+func BelongsToRoot(dir string) bool {
+	o, err := ownerOf(dir)
+	return err == nil && o.uid == rootUID
 }

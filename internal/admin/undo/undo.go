@@ -170,6 +170,9 @@ func (u *journalUndo) open() (*extension.Dir, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = owner.Check(u.cluster.FS, filepath.Dir(u.Dir))
 	}
+	if err == nil {
+		err = owner.RemoveForeignLock(u.cluster.FS, u.Dir)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -96,6 +96,9 @@ func (r *Dir) backUp(name string) error {
 	if errors.Is(err, fs.ErrPermission) { // Linux refuses to link another user's file, such as one that root has copied in.
 		err = copyFile(r.files.FS(), file, backup)
 	}
+	if errors.Is(err, fs.ErrPermission) { // Only its owner may read the file.
+		err = r.files.Move(fsckReason, file, backup)
+	}
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
