@@ -123,7 +123,7 @@ starts_despite_roll() {
   local before
   inside cp /etc/hadoop/conf/hdfs-site.xml /root/good.xml
   site_xml dfs.journalnode.edits.dir /data/1/journal dfs.namenode.shared.edits.dir 'qjournal://127.0.0.1:8485;127.0.0.1:1;127.0.0.1:2/ns1'
-  drop_in /etc watchdog.conf WatchdogSec=5
+  drop_in /etc watchdog.conf WatchdogSec=5 TimeoutSec=12 # shorter than ExecStartPost
   restart_machine
   expect "it starts at boot while the other nodes are down" "active running 0" restarted
   await "and logs why it has waited" "*no: ns1: *127.0.0.1:1: is not running*" log
@@ -244,6 +244,13 @@ as_219() {
   expect "it starts without StateDirectory and @system-service" "" sysd start $unit
   expect "and reloads" "" sysd reload $unit
   expect "and passes the check" "*code 0" switch check
+  drop_in /etc short.conf TimeoutSec=15
+  expect "a short timeout is harmless here" "!(*short.conf*)" switch check
+  # shellcheck disable=SC2016 # the inner shell expands the arguments
+  inside install /dev/stdin /usr/local/bin/systemctl < <(printf '%s\n' '#!/bin/sh' \
+    'if [ "$1" = --version ]; then echo systemd 219; else exec /bin/systemctl "$@"; fi')
+  expect "but not in that version" "*warning: *short.conf*code 0" switch check
+  inside rm /usr/local/bin/systemctl "$etc_unit.d/short.conf"
   expect "an upgrade keeps an edited unit" "*was edited and stays*" switch install
   inside systemctl stop $unit
   inside cp /usr/local/share/gojn/$unit.service "$(shows FragmentPath)"

@@ -50,13 +50,17 @@ var ignoredArguments = map[string]struct {
 //
 // The arguments in ignoredArguments produce a warning, and unknown arguments are an error. The Java JournalNode instead
 // ignores unknown arguments, and may then start with the wrong directories and ports.
-func parseArguments(c *cli.Context) (a arguments, err error) {
+func parseArguments(c *cli.Context) (arguments, error) {
+	return parseWords(c, c.Args().Slice(), c.Command.Args)
+}
+
+func parseWords(c *cli.Context, args []string, takesPositional bool) (a arguments, err error) {
 	var generic []string
 	hasConfig := false
-	for args := c.Args().Slice(); len(args) > 0; {
+	for len(args) > 0 {
 		arg := args[0]
 		args = args[1:]
-		if c.Command.Args && (arg == "-" || !strings.HasPrefix(arg, "-")) {
+		if takesPositional && (arg == "-" || !strings.HasPrefix(arg, "-")) {
 			word, err := localPath(arg)
 			if err != nil {
 				return a, usageError(fmt.Sprintf("%s: %v", arg, err))

@@ -19,7 +19,7 @@ func safeToRestartCommand() *cli.Command {
 		Name:  "safe-to-restart",
 		Usage: "check whether the NameNodes keep their quorum while a JournalNode restarts",
 		UsageText: `journalnode safe-to-restart [--wait [--roll]] [--journal NAME]... [--json] [--config DIR]
-   [NODE | --self]
+   [NODE | --self | --after-start]
 
 NODE is a host or host:port of dfs.namenode.shared.edits.dir. The answer is yes if the other nodes that receive the active NameNode's
 edits are a majority. Without NODE, all nodes must receive the edits. If the command cannot tell, the answer is no. The exit code is 0 for
@@ -29,9 +29,25 @@ A restarted node receives no edits until the NameNode starts its next log segmen
 provided that a majority of the nodes can accept the new segment. --roll requires an HDFS superuser.`,
 		Args: true,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "retry until the answer is yes"}, rollFlag(), maxWaitFlag(10*time.Minute),
-			&cli.BoolFlag{Name: "self", Usage: "ask about the node at this machine's dfs.journalnode.rpc-address"}),
-		Action: toolAction(1, safeToRestart),
+			&cli.BoolFlag{Name: "self", Usage: "ask about the node at this machine's dfs.journalnode.rpc-address"},
+			&cli.BoolFlag{Name: "after-start", Usage: "as in the systemd unit: mind only this node's journals, and accept the arguments of run"}),
+		Action: newAction(parseRestartArguments, 1, safeToRestart),
 	}
+}
+
+// parseRestartArguments is like parseStrictly, except with --after-start. The unit then passes on the arguments with which the node
+// has just started, and the node has logged the warnings about them.
+func parseRestartArguments(c *cli.Context) (arguments, error) {
+	if !slices.Contains(c.Args().Slice(), "--after-start") {
+		return parseStrictly(c)
+	}
+	isOnlyForRun := func(arg string) bool {
+		name, _, _ := strings.Cut(arg, "=")
+		return findFlag(runCommand(), name) != nil && findFlag(c.Command, name) == nil
+	}
+	args, err := parseWords(c, slices.DeleteFunc(c.Args().Slice(), isOnlyForRun), false)
+	useJavaKrb5Conf(args.conf.System)
+	return args, err
 }
 
 func maxWaitFlag(byDefault time.Duration) cli.Flag {
@@ -48,6 +64,13 @@ func safeToRestart(t *tool) error {
 	}
 	if t.Bool("roll") && !t.Bool("wait") {
 		return errors.New("--roll needs --wait")
+	}
+	if t.Bool("wait") && !t.IsSet("timeout") {
+		// Each poll waits the whole timeout for a dead machine, and a roll needs the time of two polls.
+		timeout := min(t.Duration("timeout"), max(t.Duration("max-wait")/3, 5*time.Second))
+		if err := t.Set("timeout", timeout.String()); err != nil {
+			return err
+		}
 	}
 	cluster, err := t.cluster()
 	if err != nil {

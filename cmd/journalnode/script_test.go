@@ -32,6 +32,7 @@ type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
 //	tree DIR                print the name, modification time and hash of each file
 //	fetch URL               print the body of the response
 //	appears PATTERN         wait until a file matches PATTERN
+//	hang ADDRESS            accept connections, and never respond
 //	namenode FILE           serve FILE as an fsimage; see nameNodeCommand
 //
 // See scriptNodes and scriptNameNodes for the commands "nodes" and "namenodes".
@@ -55,7 +56,8 @@ func scriptParams(t *testing.T, scripts []string) testscript.Params {
 			return nil
 		},
 		Cmds: map[string]scriptCommand{"exits": exitsCommand, "flip": flipCommand, "forge": forgeCommand, "tree": treeCommand, "nodes": nodesCommand, "reformat": reformatCommand,
-			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appearsCommand, "fetch": fetchPage, "json": jsonCommand},
+			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appearsCommand, "fetch": fetchPage, "json": jsonCommand,
+			"hang": hangCommand},
 	}
 }
 
@@ -118,4 +120,9 @@ func treeCommand(ts *testscript.TestScript, _ bool, args []string) {
 		}
 		return err
 	}))
+}
+
+func hangCommand(ts *testscript.TestScript, _ bool, args []string) {
+	l := listenAt(ts, args[0])
+	ts.Defer(func() { _ = l.Close() })
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -22,11 +23,12 @@ import (
 //
 //	namenodes new N    after "nodes new", configure nn1 ... without starting them; $NN1 ... are their RPC addresses
 //	namenodes ID STATE [safemode] [stalled] [txid=N] [segment=N] [checkpoint=N] [age=DURATION] [cluster=ID]
-//	    [list=NODE;...] [names=NODE;...]
+//	    [list=NODE;...] [names=NODE;...] [shared=URI]
 //	namenodes new N zkfc      the same with automatic failover
 //	namenodes zkfc ID start|stop
 //
 // STATE is a state of nodetest.NameNodeBeans, "down", or "noweb" for an active NameNode with only its RPC port open.
+// By RPC, a NameNode reveals its txid only if that option is given.
 // The age option sets the age of the last checkpoint. A stalled standby has periods of 0, and has applied nothing for an hour.
 type scriptNameNodes map[string]*scriptNameNode
 
@@ -68,6 +70,8 @@ func nameNodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 			beans.JournalNodes = value
 		case "names":
 			beans.Names = value
+		case "shared":
+			beans.Conf = map[string]string{"dfs.namenode.shared.edits.dir": value}
 		case "cluster":
 			beans.ClusterID = value
 		default:
@@ -113,8 +117,13 @@ func rollServer(ts *testscript.TestScript, beans nodetest.NameNodeBeans) *hadoop
 		}
 		return wrapperspb.UInt64(s.first), nil
 	}
-	server.Register(&hadooprpc.Protocol{Name: "org.apache.hadoop.hdfs.protocol.ClientProtocol", Version: 1,
-		Methods: map[string]hadooprpc.Method{"rollEdits": hadooprpc.Unary(roll, nil)}})
+	methods := map[string]hadooprpc.Method{"rollEdits": hadooprpc.Unary(roll, nil)}
+	if beans.TxID > 0 {
+		methods["getEditsFromTxid"] = hadooprpc.Unary(func(context.Context, *hadooprpc.Call, *wrapperspb.Int64Value) (*wrapperspb.BytesValue, error) {
+			return wrapperspb.Bytes(protowire.AppendVarint([]byte{2 << 3, 0, 3 << 3, 0, 4 << 3}, uint64(beans.TxID))), nil
+		}, nil)
+	}
+	server.Register(&hadooprpc.Protocol{Name: "org.apache.hadoop.hdfs.protocol.ClientProtocol", Version: 1, Methods: methods})
 	return server
 }
 

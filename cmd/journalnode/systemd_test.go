@@ -25,7 +25,7 @@ func TestNotifiesSystemd(t *testing.T) {
 	ready := sent[len(sent)-1]
 	p.awaitReady()
 	status := fmt.Sprintf("READY=1\nSTATUS=1 journal: ns1; not receiving edits: ns1; RPC %s, HTTP %s", p.rpc, strings.TrimPrefix(p.web, "http://"))
-	if ready != status {
+	if ready != "EXTEND_TIMEOUT_USEC=35000000\n"+status {
 		t.Errorf("%q, want %q", ready, status)
 	}
 	// The kernel accepts connections even before the node serves them, so only a response proves readiness.
@@ -129,7 +129,7 @@ func TestOpensAllJournalsAtStartup(t *testing.T) {
 	m := nodetest.NewServiceManager(t)
 	p := launch(t, []string{"NOTIFY_SOCKET=" + m.Path}, nodetest.Defines(nodetest.Loopback(dir))...).awaitReady()
 	sent := m.ReadUntil("READY=1")
-	const want = "READY=1\nSTATUS=10 journals, 1 of them unhealthy: c (cannot be read), a, b, d, e, f, g, h, ...; not receiving edits: a, b, d, e, f, g, h, i, ...; RPC "
+	const want = "EXTEND_TIMEOUT_USEC=35000000\nREADY=1\nSTATUS=10 journals, 1 of them unhealthy: c (cannot be read), a, b, d, e, f, g, h, ...; not receiving edits: a, b, d, e, f, g, h, i, ...; RPC "
 	if ready := sent[len(sent)-1]; !strings.HasPrefix(ready, want) {
 		t.Errorf("%q", ready)
 	}

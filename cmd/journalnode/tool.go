@@ -133,7 +133,7 @@ func clusterFlags(own ...cli.Flag) []cli.Flag {
 // cluster returns a client for the JournalNodes that the configuration and the flags specify.
 func (t *tool) cluster() (*admin.Cluster, error) {
 	o := admin.Options{Conf: t.conf, Journals: t.StringSlice("journal"), Timeout: t.Duration("timeout"), Unnamed: true,
-		Note: func(text string) { t.notef("%s", text) }}
+		OnlyLocal: t.Bool("after-start"), Note: func(text string) { t.notef("%s", text) }}
 	if o.Timeout <= 0 {
 		return nil, errors.New("--timeout must be above 0, such as 5s")
 	}

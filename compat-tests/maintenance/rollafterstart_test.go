@@ -10,6 +10,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/operator"
+	"gojn/internal/testing/nodetest"
 )
 
 // These tests run the unit's ExecStartPost in states in which a NameNode must be left running. scripts/restart-test.sh
@@ -19,7 +20,7 @@ const hasRolled = "has rolled the edits"
 
 // restartAsUnit starts or restarts a node, and runs the unit's ExecStartPost. It checks that the command's output
 // contains want, and that all NameNodes keep their state.
-func restartAsUnit(o *operator.Operator, j *hadoop.JournalNode, want string) {
+func restartAsUnit(o *operator.Operator, j *hadoop.JournalNode, want string, args ...string) {
 	o.T.Helper()
 	states := func() (all []string) {
 		for _, n := range o.NameNodes {
@@ -33,7 +34,7 @@ func restartAsUnit(o *operator.Operator, j *hadoop.JournalNode, want string) {
 		j.Kill()
 	}
 	check(o.T, j.Start(o.Ctx))
-	output := o.RunExecStartPost(j)
+	output := o.RunExecStartPost(j, args...)
 	if after := states(); !slices.Equal(before, after) || !strings.Contains(output, want) {
 		o.T.Fatalf("the NameNodes were %q and are %q; want %q in:\n%s", before, after, want, output)
 	}
@@ -116,5 +117,32 @@ func TestRollAfterStart_WhileListChanges(t *testing.T) {
 		all[3].Kill() // Two nodes are removed.
 		list(all[:3]...)
 		restartAsUnit(o, all[0], "a roll needs 3 of the JournalNodes in that list")
+	})
+}
+
+// TestRollAfterStart_FindsWriter: the roll finds the writer if /jmx is closed, or if the journal is named unlike its nameservice.
+// It still spares a deposed NameNode.
+func TestRollAfterStart_FindsWriter(t *testing.T) {
+	harness.RunOnGojn(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := operator.Working(t, ctx, site, operator.NoSync)
+		deposed := o.Writer
+		o.Writer = o.Standby()
+		check(t, o.Writer.TransitionTo(ctx, "Active"))
+		o.WriteAcrossRoll()
+		closed := nodetest.FreePort(t)
+		noJMX := ""
+		otherName := " -Ddfs.nameservices=remote,own -Ddfs.ha.namenodes.own=nn1,nn2 -Ddfs.ha.namenodes.remote=far" +
+			" -Ddfs.namenode.rpc-address.remote.far=" + closed + " -Ddfs.namenode.http-address.remote.far=" + closed
+		for _, n := range o.NameNodes {
+			noJMX += " -Ddfs.namenode.http-address.ns1." + n.ID + "=" + closed
+			otherName += " -Ddfs.namenode.rpc-address.own." + n.ID + "=" + n.RPC + " -Ddfs.namenode.http-address.own." + n.ID + "=" + n.HTTP
+		}
+		for _, args := range []string{noJMX, otherName} {
+			o.AwaitAll()
+			restartAsUnit(o, o.Journals[nodeset.NodeA], o.Writer.ID+" "+hasRolled, args)
+		}
+		o.Writer.Kill()
+		restartAsUnit(o, o.Journals[nodeset.NodeA], "not rolled: cannot tell which NameNode is writing", noJMX)
+		check(t, deposed.WaitState(ctx, "active"))
 	})
 }

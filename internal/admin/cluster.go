@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"gojn/internal/cluster/nodeclient"
@@ -27,6 +28,8 @@ type Options struct {
 	Conf hadoopconf.Options
 	// Journals selects journals by ID. If it is empty, all journals are selected.
 	Journals []string
+	// OnlyLocal leaves out the journals that the local node does not have, unless it has none at all.
+	OnlyLocal bool
 	// Unnamed makes Open call FindJournals to discover journals that are missing from the configuration.
 	Unnamed bool
 	// Note, if not nil, is called with a message about each assumption or omission that FindJournals makes.
@@ -55,6 +58,7 @@ type Cluster struct {
 	configured     []peers.Journal     // all journals listed in the configuration
 	sentNotes      []string            // messages already passed to Options.Note
 	missedBySearch map[peers.Peer]bool // nodes that did not respond to the last search for all journals
+	nameservices   *sync.Map           // the nameservice of each peers.Journal that a NameNode has confirmed
 	peers          *peers.Peers
 	tls            *ssl.NodeClient
 	logins
@@ -73,7 +77,7 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 	if !s.HTTPPolicy.HTTP() && s.HTTPSClient.Problem != "" {
 		return nil, errors.New(s.HTTPSClient.Problem)
 	}
-	c := &Cluster{Conf: conf, Settings: s, FS: cmp.Or(o.FS, vfs.OS()), options: o, logins: logIn(s),
+	c := &Cluster{Conf: conf, Settings: s, FS: cmp.Or(o.FS, vfs.OS()), options: o, logins: logIn(s), nameservices: new(sync.Map),
 		tls: ssl.NewNodeClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
 	if os.Geteuid() == 0 && s.HTTPPolicy.HTTPS() {
 		_ = c.tls.Check() // Read the keystores before the command gives up root's rights. Their first use reports any error.
@@ -83,6 +87,11 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 	c.node.Secure(&config)
 	c.peers = peers.New(config)
 	configured, errs := c.peers.Journals()
+	if o.OnlyLocal {
+		if local := c.localJournals(ctx, configured); len(local) > 0 {
+			configured, errs = local, nil
+		}
+	}
 	c.configured = configured
 	c.Journals = slices.Clone(configured)
 	if o.Unnamed {

@@ -101,7 +101,7 @@ func (c *Cluster) addDiscoveredJournals(ctx context.Context, limit, stragglers t
 	seen := c.queryActivity(ctx, nodes, limit, stragglers)
 	for _, jid := range slices.Sorted(maps.Keys(seen)) {
 		wanted := slices.Contains(c.options.Journals, jid)
-		excluded := len(c.options.Journals) > 0 && !wanted
+		excluded := (len(c.options.Journals) > 0 && !wanted) || (c.options.OnlyLocal && !c.hasLocalDir(jid))
 		if hasJournal(c.Journals, jid) || excluded {
 			continue
 		}

@@ -36,7 +36,7 @@ func (c *Cluster) JournalDir(ctx context.Context, n Node, j peers.Journal) strin
 	if err != nil {
 		return ""
 	}
-	if all, _ := c.ConfiguredNameNodes(j); len(all) > 0 { // otherwise the nameservice may remain unknown
+	if all, _ := c.ConfiguredNameNodes(ctx, j); len(all) > 0 { // otherwise the nameservice may remain unknown
 		j.Nameservice = all[0].Nameservice
 	}
 	return dirInConf(pages, n.Kind, j)

@@ -3,11 +3,13 @@ package admin
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"gojn/internal/admin/owner"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
@@ -53,6 +55,29 @@ func (c *Cluster) LocalDirs(ctx context.Context) ([]string, error) {
 	return dirs, nil
 }
 
+// localJournals returns the journals for which the local node has a directory. That is more reliable than finding the node in
+// a list, which may have an alias. The lists decide only between journals with the same ID, of which one is another cluster's.
+func (c *Cluster) localJournals(ctx context.Context, all []peers.Journal) []peers.Journal {
+	listsSelf := func(j peers.Journal) bool {
+		others, err := c.peers.Of(ctx, j)
+		return err == nil && len(others.Peers) < others.Nodes
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(j peers.Journal) bool {
+		isLocalNamesake := func(other peers.Journal) bool {
+			return other != j && other.ID == j.ID && listsSelf(other) && !listsSelf(j)
+		}
+		return !c.hasLocalDir(j.ID) || slices.ContainsFunc(all, isLocalNamesake)
+	})
+}
+
+// hasLocalDir reports whether one of the local edits directories may contain journal jid.
+func (c *Cluster) hasLocalDir(jid string) bool {
+	return slices.ContainsFunc(c.Settings.UsedDirs(), func(dir string) bool {
+		_, err := c.FS.Stat(filepath.Join(dir, jid, "current"))
+		return !errors.Is(err, fs.ErrNotExist)
+	})
+}
+
 // LocalDir returns the directory in which the local node would store journal j.
 func (c *Cluster) LocalDir(j peers.Journal) string {
 	return filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID)
@@ -64,7 +89,10 @@ func (c *Cluster) OpenLocal(root string) (*Local, error) {
 	l := &Local{cluster: c, peers: &polledPeers{Peers: c.peers}, log: slog.New(slog.DiscardHandler)}
 	env := journal.Env{FS: c.FS, Clock: Clock{}, Fetcher: c.Fetcher(), Holders: l.peers, CurrentPerm: c.Settings.EditsDirPerm,
 		LockOwner: jnserver.LockOwner(), Events: l.logAltered}
-	var err error
+	err := owner.RemoveForeignLock(c.FS, root)
+	if err != nil {
+		return l, err
+	}
 	l.Journal, err = journal.OpenJournal(env, filepath.Base(root), root)
 	return l, err
 }

@@ -113,7 +113,7 @@ func (n NameNode) Host() string {
 // QueryNameNodes queries the NameNodes of journal j concurrently. The result is empty if the configuration does not list
 // them.
 func (c *Cluster) QueryNameNodes(ctx context.Context, j peers.Journal) []NameNode {
-	all, _ := c.ConfiguredNameNodes(j) // a JournalNode's configuration need not list NameNodes
+	all, _ := c.ConfiguredNameNodes(ctx, j) // a JournalNode's configuration need not list NameNodes
 	ctx, cancel := c.withNameNodeTimeout(ctx)
 	defer cancel()
 	var wg sync.WaitGroup

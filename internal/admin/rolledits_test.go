@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -45,6 +46,21 @@ func TestRollEdits_NoResponse(t *testing.T) {
 	}
 }
 
+// TestRollEdits_UnknownResult: a NameNode that has received the request may roll although it does not answer in time.
+func TestRollEdits_UnknownResult(t *testing.T) {
+	t.Setenv("HADOOP_USER_NAME", "hdfs")
+	c := openSite(t)
+	c.options.Timeout = 200 * time.Millisecond
+	c.options.Dial = func(context.Context, string, string) (net.Conn, error) {
+		conn, peer := net.Pipe()
+		go func() { _, _ = io.Copy(io.Discard, peer) }()
+		return conn, nil
+	}
+	if _, err := c.RollEdits(t.Context(), NameNode{ID: "a"}); !errors.Is(err, ErrRollUnknown) {
+		t.Error(err)
+	}
+}
+
 // TestRollEdits_NamesTheCause: a failed roll reports the connection's error, unless the command was interrupted.
 func TestRollEdits_NamesTheCause(t *testing.T) {
 	t.Setenv("HADOOP_USER_NAME", "hdfs")
@@ -52,7 +68,7 @@ func TestRollEdits_NamesTheCause(t *testing.T) {
 	interrupted, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupted"))
 	for want, ctx := range map[string]context.Context{"a: connection refused": t.Context(), "a: interrupted": interrupted} {
-		if _, err := c.RollEdits(ctx, NameNode{ID: "a", Address: "a:8020"}); !errorMatches(err, want) {
+		if _, err := c.RollEdits(ctx, NameNode{ID: "a", Address: "a:8020"}); !errorMatches(err, want) || errors.Is(err, ErrRollUnknown) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

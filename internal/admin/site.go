@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -59,9 +60,9 @@ func hostPort(text, host, port string) string {
 // RPCAddress converts a configured NameNode RPC address to host:port. The port defaults to 8020.
 func RPCAddress(text string) string { return hostPort(text, "", "8020") }
 
-// ConfiguredNameNodes returns the NameNodes that are configured to write journal j, without contacting them. If the
-// configuration lists none, the error explains why.
-func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
+// ConfiguredNameNodes returns the NameNodes that are configured to write journal j. It contacts them only if the site files do
+// not show the journal's nameservice. If it finds none, the error explains why.
+func (c *Cluster) ConfiguredNameNodes(ctx context.Context, j peers.Journal) ([]NameNode, error) {
 	s := &Site{Conf: c.Conf}
 	ns := cmp.Or(j.Nameservice, s.Get("dfs.nameservice.id"))
 	switch all := c.Settings.Nameservices; {
@@ -71,8 +72,15 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 	case slices.Contains(all, j.ID):
 		ns = j.ID
 	default:
-		return nil, errUnknownNameservice
+		if ns = c.findNameservice(ctx, j); ns == "" {
+			return nil, errUnknownNameservice
+		}
 	}
+	return c.nameNodesOf(s, ns, j)
+}
+
+// nameNodesOf returns the NameNodes of nameservice ns, or an error if the site files show that they do not write journal j.
+func (c *Cluster) nameNodesOf(s *Site, ns string, j peers.Journal) ([]NameNode, error) {
 	ids := s.NameNodeIDs(ns)
 	writesJournal := func(id string) bool {
 		return listsJournal(s.Get("dfs.namenode.shared.edits.dir", ns, id), j.ID)

@@ -37,7 +37,7 @@ func TestConfiguredNameNodes(t *testing.T) {
 		single + "fs.defaultFS viewfs://all":                   "dfs.namenode.rpc-address.ns1 is not set, or has no host name",
 	} {
 		c := openSite(t, strings.Fields("dfs.namenode.rpc-address.ns1.a h1:1 dfs.namenode.rpc-address.ns1.b [::1]:2 "+keys)...)
-		all, err := c.ConfiguredNameNodes(c.Journals[0])
+		all, err := c.ConfiguredNameNodes(t.Context(), c.Journals[0])
 		got := fmt.Sprint(err)
 		for _, n := range all {
 			got += " " + n.URL
@@ -53,7 +53,7 @@ func TestConfiguredNameNodes(t *testing.T) {
 func TestConfiguredNameNodes_OtherJournal(t *testing.T) {
 	for _, keys := range []string{"", "dfs.ha.namenodes.ns1 , dfs.namenode.edits.dir qjournal://127.0.0.1/ns1"} {
 		c := openSite(t, strings.Fields("dfs.namenode.rpc-address h:1 "+keys)...)
-		if all, err := c.ConfiguredNameNodes(peers.Journal{ID: "other"}); err == nil {
+		if all, err := c.ConfiguredNameNodes(t.Context(), peers.Journal{ID: "other"}); err == nil {
 			t.Errorf("%s: %v", keys, all)
 		}
 	}
@@ -74,7 +74,7 @@ func TestConfiguredNameNodes_Precedence(t *testing.T) {
 		single + automatic:                                                 "ns1 h:1 false",
 	} {
 		c := openSite(t, strings.Fields("dfs.namenode.rpc-address h:1 "+keys)...)
-		n := errtest.Value(c.ConfiguredNameNodes(ns1))(t)[0]
+		n := errtest.Value(c.ConfiguredNameNodes(t.Context(), ns1))(t)[0]
 		if got := fmt.Sprintf("%s %s %t", n.Nameservice, n.Address, n.AutomaticFailover); got != want {
 			t.Errorf("%s: %s, want %s", keys, got, want)
 		}

@@ -21,6 +21,8 @@ type Snapshot struct {
 	Polls
 	// NameNodes holds the state of the NameNodes, queried before the second poll.
 	NameNodes []NameNode
+	// NameNodesErr explains why NameNodes is empty.
+	NameNodesErr error
 	// At is the time of the first poll.
 	At time.Time
 }

@@ -57,8 +57,8 @@ func elapsed(from, to time.Time) time.Duration {
 	return to.Sub(from)
 }
 
-// parseTailerSettings extracts the tailer's settings from a NameNode's /conf.
-func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
+// parseConf returns the keys and values in a NameNode's /conf.
+func parseConf(page []byte) (_ map[string]string, ok bool) {
 	var conf struct {
 		Properties []struct {
 			Name  string `xml:"name"`
@@ -66,12 +66,24 @@ func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
 		} `xml:"property"`
 	}
 	if err := xml.Unmarshal(page, &conf); err != nil {
+		return nil, false
+	}
+	values := map[string]string{}
+	for _, p := range conf.Properties {
+		values[p.Name] = strings.TrimSpace(p.Value)
+	}
+	return values, true
+}
+
+// parseTailerSettings extracts the tailer's settings from a NameNode's /conf.
+func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
+	values, ok := parseConf(page)
+	if !ok {
 		return Tailer{}, false
 	}
 	const backoffKey = "dfs.ha.tail-edits.period.backoff-max"
-	values := map[string]string{backoffKey: "0"} // Early releases have no backoff.
-	for _, p := range conf.Properties {
-		values[p.Name] = strings.TrimSpace(p.Value)
+	if _, found := values[backoffKey]; !found { // Early releases have no backoff.
+		values[backoffKey] = "0"
 	}
 	roll, rollOK := parsePeriod(values["dfs.ha.log-roll.period"])
 	tail, tailOK := parsePeriod(values["dfs.ha.tail-edits.period"])

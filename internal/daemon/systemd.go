@@ -76,7 +76,9 @@ func (s *systemd) startReporting(d *Daemon) {
 }
 
 func (s *systemd) run(d *Daemon) {
-	ready := s.sendStatus(d, sdnotify.Ready)
+	// The unit's ExecStartPost follows, and may take 30 seconds. With a shorter TimeoutSec in a drop-in, systemd would kill the node.
+	readyStates := []sdnotify.State{sdnotify.ExtendTimeout(35 * time.Second), sdnotify.Ready}
+	ready := s.sendStatus(d, readyStates...)
 	status := time.NewTicker(s.interval)
 	defer status.Stop()
 	var pings <-chan time.Time
@@ -93,7 +95,7 @@ func (s *systemd) run(d *Daemon) {
 			if ready {
 				s.sendStatus(d)
 			} else {
-				ready = s.sendStatus(d, sdnotify.Ready)
+				ready = s.sendStatus(d, readyStates...)
 			}
 		case <-pings:
 			s.ping(d, pingInterval)

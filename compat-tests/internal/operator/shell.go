@@ -152,9 +152,10 @@ func (o *Operator) startNode(j *hadoop.JournalNode) error {
 var execStartPost = regexp.MustCompile(`(?m)^ExecStartPost=.*/journalnode (.*) --config `)
 
 // RunExecStartPost runs the systemd unit's ExecStartPost command as the daemons' user, without a ticket, and returns its output.
-func (o *Operator) RunExecStartPost(j *hadoop.JournalNode) string {
+// The arguments stand for JOURNALNODE_ARGS.
+func (o *Operator) RunExecStartPost(j *hadoop.JournalNode, args ...string) string {
 	unit := harness.ReadRepositoryFile(o.T, "packaging/systemd/"+JournalNodeService+".service")
-	command := harness.Binary(o.T) + " " + execStartPost.FindStringSubmatch(unit)[1] + " --config " + j.ConfDir()
+	command := harness.Binary(o.T) + " " + execStartPost.FindStringSubmatch(unit)[1] + " --config " + j.ConfDir() + " " + strings.Join(args, " ")
 	output, _ := must(o.DaemonShell("post", o.Dir, command, "KRB5CCNAME=FILE:none"))(o.T).Result(o.Ctx) // systemd ignores a failure.
 	return output
 }

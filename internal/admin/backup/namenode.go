@@ -31,8 +31,8 @@ type nameNode struct {
 }
 
 // configuredNameNodes returns the NameNodes that are configured to write to journal j.
-func configuredNameNodes(c *admin.Cluster, j peers.Journal) ([]*nameNode, error) {
-	configured, err := c.ConfiguredNameNodes(j)
+func configuredNameNodes(ctx context.Context, c *admin.Cluster, j peers.Journal) ([]*nameNode, error) {
+	configured, err := c.ConfiguredNameNodes(ctx, j)
 	if err != nil {
 		return nil, refusef("%w; the backup needs the NameNodes' addresses to download fsimages", err)
 	}

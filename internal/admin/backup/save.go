@@ -321,7 +321,7 @@ func (s *saver) hasNewImage(n *nameNode) bool {
 // in s.nameNodes. Only the first backup requires a NameNode, because saving the latest segments matters most when all
 // NameNodes are lost.
 func (s *saver) pollNameNodes(ctx context.Context, t *Target) error {
-	all, err := configuredNameNodes(s.Cluster, s.Journal)
+	all, err := configuredNameNodes(ctx, s.Cluster, s.Journal)
 	if err != nil {
 		return err
 	}

@@ -133,6 +133,7 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 		if c.belongsElsewhere(ctx, others, j) {
 			continue
 		}
+		c.start("peers", func(s *subject) { c.checkNameNodesKnown(ctx, s, j) })
 		for i, twin := range others.FindDuplicates(ctx, all, func(int) string { return "" }) {
 			s.add(Failed, fault.ListedTwice.Errorf("%s is the same node as %s", all[i], twin).WithRemedy(""))
 		}
@@ -146,6 +147,17 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 				}
 			})
 		}
+	}
+}
+
+// checkNameNodesKnown warns if the roll after a start could not find the NameNodes of journal j.
+func (c *checker) checkNameNodesKnown(ctx context.Context, s *subject, j peers.Journal) {
+	cluster, err := admin.Open(ctx, admin.Options{Conf: c.Conf, Journals: []string{j.ID}, Timeout: networkTimeout / 3})
+	if err == nil {
+		_, err = cluster.ConfiguredNameNodes(ctx, j)
+	}
+	if err != nil {
+		s.addf(Warning, "journal %s: %s", j.ID, diagnose.DescribeUnknownNameNodes(err))
 	}
 }
 

@@ -50,7 +50,7 @@ func Journal(s admin.Snapshot) Diagnosis {
 	d.Idle = writer.None
 	d.Nodes = d.compareNodes(writer)
 	d.Findings = applyRules(d)
-	d.Notes = d.notes(s.At)
+	d.Notes = d.notes(s)
 	d.Transient = d.writerStateChanged()
 	dangersFirst := func(a, b Finding) int { return falseFirst(!a.EndangersEdits, !b.EndangersEdits) }
 	for _, f := range slices.SortedStableFunc(slices.Values(d.Findings), dangersFirst) {

@@ -44,12 +44,21 @@ func latestHistory(q admin.Quorum) History {
 	return latest
 }
 
-func (d Diagnosis) notes(now time.Time) []string {
-	notes := append([]string{d.nameNodesNote(), d.zkfcNote()}, d.stuckStandbyNotes()...)
+func (d Diagnosis) notes(s admin.Snapshot) []string {
+	now := s.At
+	notes := append([]string{DescribeUnknownNameNodes(s.NameNodesErr), d.nameNodesNote(), d.zkfcNote()}, d.stuckStandbyNotes()...)
 	notes = append(notes, d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now))
 	notes = append(notes, d.versionNotes()...)
 	notes = append(notes, d.formatNote(), d.holesNote())
 	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })
+}
+
+// DescribeUnknownNameNodes returns the consequences of an error from admin.Cluster.ConfiguredNameNodes, or "" if err is nil.
+func DescribeUnknownNameNodes(err error) string {
+	if err == nil {
+		return ""
+	}
+	return "the NameNodes are unknown, so they are not checked, and neither --roll nor the systemd unit can roll the edit log: " + err.Error()
 }
 
 func (d Diagnosis) nameNodesNote() string {

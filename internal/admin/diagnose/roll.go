@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
+	"gojn/internal/core/storage"
 )
 
 // This file decides whether the edit log may be rolled, and by which NameNode.
@@ -64,6 +65,25 @@ func (d Diagnosis) ConfirmedWriter() (admin.NameNode, error) {
 	return admin.NameNode{}, fmt.Errorf("cannot tell which NameNode is writing, "+
 		"and a NameNode that was replaced in a failover would abort if asked to roll: %s; "+
 		"see 'journalnode status'", strings.Join(doubts, "; "))
+}
+
+// UnreportedWriters returns the NameNodes that may be writing, but have not reported an open segment at /jmx.
+func (d Diagnosis) UnreportedWriters() []admin.NameNode {
+	return slices.DeleteFunc(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown), func(n admin.NameNode) bool {
+		return n.Segment > 0 || !n.Listens || d.MayBeDeposed(n)
+	})
+}
+
+// IsWritersTxID reports whether a NameNode that has synced up to txid is the writer. That txid must have been queried between the
+// diagnosis and the poll later. A deposed NameNode is behind its successor's segment, or ahead of a journal that was reverted.
+func (d Diagnosis) IsWritersTxID(txid storage.TxID, later admin.Quorum) bool {
+	return d.Count(func(n Node) bool {
+		before := d.firstResponse(n.Address)
+		endedAtTxID := func(after admin.Node) bool {
+			return after.Peer == n.Peer && after.Promised == before.Promised && before.Last <= txid && txid <= after.Last
+		}
+		return n.Dependable && txid >= n.Segment && before.Last > 0 && slices.ContainsFunc(later.Nodes, endedAtTxID)
+	}) >= d.Majority
 }
 
 // hasSegmentOf reports whether a node's open segment is the one that NameNode n reports.

@@ -61,6 +61,9 @@ func diagnoseWith(ctx context.Context, c *admin.Cluster, j peers.Journal, poll a
 	if err != nil {
 		return diagnose.Diagnosis{}, err
 	}
+	if len(snapshot.NameNodes) == 0 {
+		_, snapshot.NameNodesErr = c.ConfiguredNameNodes(ctx, j)
+	}
 	d := diagnose.Journal(snapshot)
 	unconfirmed := d.Idle || len(d.Causes) > 0 || first.Count(admin.Node.OnlyByRPC) > 0
 	for unconfirmed || mayCatchUp(d, time.Since(snapshot.At)) {

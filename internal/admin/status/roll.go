@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 )
 
@@ -45,16 +47,53 @@ func NewRoller(c *admin.Cluster, notef func(format string, args ...any)) *Roller
 
 // rollWriter asks the journal's writer, and no other NameNode, to roll its edit log.
 func rollWriter(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis) (nameNode string, segment storage.TxID, err error) {
-	if _, err := c.ConfiguredNameNodes(d.Polls.Now.Journal); err != nil {
+	if _, err := c.ConfiguredNameNodes(ctx, d.Polls.Now.Journal); err != nil {
 		return "", 0, fmt.Errorf("cannot determine the NameNodes: %w; specify the NameNodes' configuration directory with --config, "+
 			"or run 'hdfs dfsadmin -rollEdits'", err)
 	}
 	writer, err := d.ConfirmedWriter()
 	if err != nil {
-		return "", 0, err
+		found, failures := findWriterByRPC(ctx, c, d)
+		if len(found) != 1 {
+			for _, failure := range failures {
+				err = fmt.Errorf("%w. By RPC: %w", err, failure)
+			}
+			return "", 0, err
+		}
+		writer = found[0]
 	}
 	segment, err = c.RollEdits(ctx, writer)
 	return writer.Name(), segment, err
+}
+
+// findWriterByRPC returns those NameNodes without a readable /jmx whose last txid is the journal's.
+func findWriterByRPC(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis) (found []admin.NameNode, failures []error) {
+	candidates := d.UnreportedWriters()
+	if len(candidates) == 0 {
+		return nil, nil
+	}
+	synced := make([]storage.TxID, len(candidates))
+	errs := make([]error, len(candidates))
+	var wg sync.WaitGroup
+	for i, n := range candidates {
+		wg.Go(func() { synced[i], errs[i] = c.SyncedTxID(ctx, n) })
+	}
+	wg.Wait()
+	dependable := func(peer peers.Peer) bool {
+		return d.Count(func(n diagnose.Node) bool { return n.Peer == peer && n.Dependable }) > 0
+	}
+	later, err := c.PollSome(ctx, d.Polls.Now.Journal, dependable)
+	if err != nil {
+		return nil, []error{err}
+	}
+	for i, n := range candidates {
+		if errs[i] != nil {
+			failures = append(failures, errs[i])
+		} else if d.IsWritersTxID(synced[i], later) {
+			found = append(found, n)
+		}
+	}
+	return found, failures
 }
 
 // Roll requests a roll of each journal in which a node selected by wanted is waiting for one, provided that the
@@ -95,6 +134,9 @@ func (r *Roller) rollOne(
 	nameNode, segment, err := r.rollEdits(ctx, d)
 	state.pause = min(max(2*state.pause, minRollPause), maxRollPause)
 	state.notBefore = r.now().Add(state.pause)
+	if errors.Is(err, admin.ErrRollUnknown) {
+		return err.Error(), false
+	}
 	if err != nil {
 		return "not rolled: " + err.Error(), false
 	}

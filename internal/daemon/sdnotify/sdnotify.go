@@ -30,6 +30,11 @@ const (
 	Alive    State = "WATCHDOG=1"
 )
 
+// ExtendTimeout returns a State that gives the service's current phase at least d more time. systemd before 236 ignores it.
+func ExtendTimeout(d time.Duration) State {
+	return State(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", d.Microseconds()))
+}
+
 // maxStatus is the maximum length of a status in bytes. The service manager drops any message that exceeds its 4 KiB
 // buffer.
 const maxStatus = 1024
