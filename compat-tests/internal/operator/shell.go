@@ -155,7 +155,8 @@ var execStartPost = regexp.MustCompile(`(?m)^ExecStartPost=.*/journalnode (.*) -
 // The arguments stand for JOURNALNODE_ARGS.
 func (o *Operator) RunExecStartPost(j *hadoop.JournalNode, args ...string) string {
 	unit := harness.ReadRepositoryFile(o.T, "packaging/systemd/"+JournalNodeService+".service")
-	command := harness.Binary(o.T) + " " + execStartPost.FindStringSubmatch(unit)[1] + " --config " + j.ConfDir() + " " + strings.Join(args, " ")
+	words := []string{harness.Binary(o.T), execStartPost.FindStringSubmatch(unit)[1], "--config", j.ConfDir()}
+	command := strings.Join(append(words, args...), " ")
 	output, _ := must(o.DaemonShell("post", o.Dir, command, "KRB5CCNAME=FILE:none"))(o.T).Result(o.Ctx) // systemd ignores a failure.
 	return output
 }
