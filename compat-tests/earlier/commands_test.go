@@ -39,7 +39,7 @@ var corrections = []correction{
 		reason: "the script did not wait until the nodes had opened their journals"},
 	{"241f435", "edits_snapshots", `grep " at txid $txid, from the image" plan`, `grep " at txid $txid, from the fsimage" plan`,
 		"it looks for the wording of a note"},
-	{"f43b14d", "as_root", "exits 1 journalnode fsck --repair jn1", "exec journalnode fsck --repair jn1",
+	{"f43b14d", "as_root", "exits 1 journalnode fsck --repair jn1", "exec journalnode fsck --repair jn1\nrm jn1/ns1/gojn.kept",
 		"the repair failed for a segment that only root could read, which was a regression"},
 	{"4046bf5", "scrub", "nodes logged 1 'a damaged segment was replaced'", "nodes logged 1 'a damaged segment was repaired'",
 		"it waits for the wording of a line in the log"},
