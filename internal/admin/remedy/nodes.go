@@ -148,7 +148,9 @@ func (a adviser) forUnformatted(nodes []diagnose.Node) Advice {
 		return a.forNodes(formatted)
 	}
 	if a.IsNew() {
-		return a.formatNewCluster().thenAsk(NotFormatted, "Is this cluster new? If HDFS has ever run, format nothing: "+
+		advice := a.formatNewCluster()
+		advice.Next = append(advice.Next, a.onNodes(nodes, showDisk).Next...)
+		return advice.thenAsk(NotFormatted, "Is this cluster new? If HDFS has ever run, format nothing: "+
 			"the JournalNodes' disks are not mounted, or were lost.")
 	}
 	return a.onNodes(nodes, showDisk).thenAsk(Reinitialize, "Are the disks only unmounted, or is the journal new or permanently lost?")
