@@ -95,7 +95,7 @@ func (c *Cluster) nameNodesOf(s *Site, ns string, j peers.Journal) ([]NameNode, 
 		// directories.
 		ids = []string{""}
 	case ns == "":
-		return nil, cmp.Or(s.Err, errUnknownNameservice)
+		return nil, cmp.Or(s.Err, errors.New("dfs.nameservices is not set"))
 	default:
 		return nil, cmp.Or(s.Err, fmt.Errorf("dfs.ha.namenodes.%s is not set", ns))
 	}
