@@ -142,7 +142,7 @@ func TestRollAfterStart_FindsWriter(t *testing.T) {
 			restartAsUnit(o, o.Journals[nodeset.NodeA], o.Writer.ID+" "+hasRolled, args)
 		}
 		o.Writer.Kill()
-		restartAsUnit(o, o.Journals[nodeset.NodeA], "not rolled: cannot tell which NameNode is writing", noJMX)
+		restartAsUnit(o, o.Journals[nodeset.NodeA], deposed.ID+" may have been replaced", noJMX)
 		check(t, deposed.WaitState(ctx, "active"))
 	})
 }

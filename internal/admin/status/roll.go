@@ -51,19 +51,35 @@ func rollWriter(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis) (na
 		return "", 0, fmt.Errorf("cannot determine the NameNodes: %w; specify the NameNodes' configuration directory with --config, "+
 			"or run 'hdfs dfsadmin -rollEdits'", err)
 	}
-	writer, err := d.ConfirmedWriter()
+	writer, err := findWriter(ctx, c, d)
 	if err != nil {
-		found, failures := findWriterByRPC(ctx, c, d)
-		if len(found) != 1 {
-			for _, failure := range failures {
-				err = fmt.Errorf("%w. By RPC: %w", err, failure)
-			}
-			return "", 0, err
-		}
-		writer = found[0]
+		return "", 0, err
 	}
 	segment, err = c.RollEdits(ctx, writer)
 	return writer.Name(), segment, err
+}
+
+// findWriter is like diagnose.Diagnosis.ConfirmedWriter, but also asks by RPC where /jmx cannot be read.
+func findWriter(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis) (admin.NameNode, error) {
+	writer, err := d.ConfirmedWriter()
+	if err != nil {
+		found, failures := findWriterByRPC(ctx, c, d)
+		if len(found) == 1 {
+			return found[0], nil
+		}
+		for _, failure := range failures {
+			err = fmt.Errorf("%w. By RPC: %w", err, failure)
+		}
+		return writer, err
+	}
+	if writer.Segment == 0 { // Only its address has identified it, and a successor that has died may have had the same one.
+		txid, err := c.SyncedTxID(ctx, writer)
+		if err == nil && d.Count(func(n diagnose.Node) bool { return n.Dependable && n.Segment > txid }) > 0 {
+			return writer, fmt.Errorf("NameNode %s may have been replaced in a failover, and would abort if asked to roll: "+
+				"see 'journalnode status'", writer.Name())
+		}
+	}
+	return writer, nil
 }
 
 // findWriterByRPC returns those NameNodes without a readable /jmx whose last txid is the journal's.
