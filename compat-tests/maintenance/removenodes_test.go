@@ -44,7 +44,7 @@ func TestMoveNode(t *testing.T) {
 		r.leaveOut(r.Journals[:1])
 		r.retire(r.machines[2:3])
 		r.relist([]*hadoop.JournalNode{r.Journals[0], r.Journals[1], r.Journals[3]})
-		r.machines[3].run("new-name")
+		r.machines[3].setUp("new-name")
 		// The number of nodes is the same with either list.
 		_, err := r.machines[0].shell(`has_list "$STANDBY_WEB"`)
 		if err == nil || !strings.Contains(err.Error(), "has another list: qjournal") {

@@ -129,7 +129,7 @@ func (r *runbookCluster) loseDisk(m *machine) {
 			r.T.Errorf("%s was not given %s", m.node.Name, name)
 		}
 	}
-	m.run("rejoin")
+	m.setUp("rejoin")
 	if text := m.node.FullLog(); !strings.Contains(text, nodeset.WipedMessage) {
 		r.T.Errorf("%s does not say that it has forgotten its promises", m.node.Name)
 	}

@@ -99,7 +99,7 @@ func rollOnRequest(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	r.RequireUndisturbed("a disk is replaced", func() {
 		m.node.Kill()
 		check(t, os.RemoveAll(m.node.Edits))
-		m.run("join")
+		m.setUp("join")
 	})
 	r.StopLoad()
 

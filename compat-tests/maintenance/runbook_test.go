@@ -102,6 +102,7 @@ type machine struct {
 
 	tools     string // directory of the stub commands
 	runsGojn  bool   // whether the service starts gojn rather than Java
+	enabled   bool   // whether a command has made the service start at boot
 	whileDown func() // if not nil, called while the node is stopped for a switch
 	requests  chan systemctlRequest
 	server    *httptest.Server
@@ -282,7 +283,8 @@ func (m *machine) systemctl(verb, unit string) error {
 		}
 		m.runsGojn = verb == "to-gojn"
 		return m.start()
-	case "disable": // The machine never reboots.
+	case "enable", "disable":
+		m.enabled = verb == "enable"
 		return nil
 	case "stop":
 		return m.node.Stop()
@@ -293,6 +295,15 @@ func (m *machine) systemctl(verb, unit string) error {
 		return m.start()
 	default:
 		return fmt.Errorf("systemctl %s: not known here", verb)
+	}
+}
+
+// setUp runs a block that prepares a new host, whose node must then also start after a reboot.
+func (m *machine) setUp(block string) {
+	m.T.Helper()
+	m.run(block)
+	if !m.enabled {
+		m.T.Errorf("the runbook's %s does not enable the service", block)
 	}
 }
 
