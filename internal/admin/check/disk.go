@@ -80,7 +80,9 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 	if existing != dir {
 		s.addf(Warning, "the directory does not exist, and would be created at startup: "+
 			"unless this is a new node, correct dfs.journalnode.edits.dir or mount the disk")
-		if os.Geteuid() == 0 {
+		if warning := owner.MissingDirWarning(dir, existing); warning != "" {
+			s.addf(Warning, "%s", warning)
+		} else if os.Geteuid() == 0 {
 			s.addf(Warning, "the check runs as root, which may have permissions that the service user lacks: "+
 				"create the directory for the service user, and check again")
 		}

@@ -126,7 +126,7 @@ var errNotOwner = errors.New("run the command as that user")
 // it. Otherwise it returns "". The fix is not recursive for the edits directory, which may have other contents.
 func RootWarning(editsDir string, journalDirs ...string) string {
 	var dirs, commands []string
-	user := shell.Quote(cmp.Or(os.Getenv("HADOOP_USER_NAME"), "hdfs"))
+	user := likelyUser()
 	add := func(dir, command string) {
 		if onlyRootCanWrite(dir) {
 			dirs = append(dirs, dir)
@@ -144,6 +144,20 @@ func RootWarning(editsDir string, journalDirs ...string) string {
 		"If the disk is mounted and the node runs as %s, run %s as root",
 		strings.Join(dirs, " and "), user, shell.Cite(strings.Join(commands, " && ")))
 }
+
+// MissingDirWarning is like RootWarning for an edits directory that does not exist. The argument ancestor is the nearest
+// directory that does.
+func MissingDirWarning(editsDir, ancestor string) string {
+	if !onlyRootCanWrite(ancestor) {
+		return ""
+	}
+	command := fmt.Sprintf("mkdir -p %[2]s && chown %[1]s: %[2]s", likelyUser(), shell.Quote(editsDir+"/"))
+	return fmt.Sprintf("root owns %s, so a JournalNode that runs as another user cannot create the directory, and cannot start. "+
+		"If the disk is mounted and the node runs as %s, run %s as root", ancestor, likelyUser(), shell.Cite(command))
+}
+
+// likelyUser returns the name of the node's user, quoted for a shell, when no directory shows it.
+func likelyUser() string { return shell.Quote(cmp.Or(os.Getenv("HADOOP_USER_NAME"), "hdfs")) }
 
 // onlyRootCanWrite reports whether dir belongs to root, and is not shared with a group as a container's volume is.
 func onlyRootCanWrite(dir string) bool {
