@@ -152,7 +152,7 @@ func (o *outage) answerLastEdits(question string) error {
 func (o *outage) answerOverlap(s status.Status) error {
 	o.stopZKFCs()
 	if a := o.newestWriter(); a != nil && o.saveNamespace(a.nameNode) != nil {
-		return nil // The NameNode has aborted, and the operator continues only after a step has succeeded.
+		return nil //nolint:nilerr // The NameNode has aborted, and the operator continues only after a step has succeeded.
 	}
 	writer := o.newestWriter()
 	o.stopZKFCsAndNameNodes()
