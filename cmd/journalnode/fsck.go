@@ -132,7 +132,7 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		repair.From = append(repair.From, source)
 	}
 	if t.Bool("repair") && !repair.DryRun {
-		if roots, err = withoutRootsCopies(t, cluster, roots); err != nil {
+		if roots, err = skipRootOwned(t, cluster, roots); err != nil {
 			return nil, err
 		}
 		if repair.FS, err = becomeOwnerOfAll(roots); err != nil {
@@ -153,9 +153,9 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 	return reports, nil
 }
 
-// withoutRootsCopies leaves out the directories that root owns, such as a copy ns1.bak, if the others belong to the node's user.
+// skipRootOwned leaves out the directories that root owns, such as a copy ns1.bak, if the others belong to the node's user.
 // One process cannot repair both, because it must give up root's rights. It fails if such a directory is a journal in use.
-func withoutRootsCopies(t *tool, cluster *admin.Cluster, roots []string) ([]string, error) {
+func skipRootOwned(t *tool, cluster *admin.Cluster, roots []string) ([]string, error) {
 	own := slices.DeleteFunc(slices.Clone(roots), owner.BelongsToRoot)
 	if len(own) == 0 {
 		return roots, nil

@@ -36,8 +36,9 @@
 // These files deal with NameNodes:
 //
 //	site.go          their configured addresses
+//	nameservice.go   which nameservice writes a journal
 //	namenodes.go     their state
 //	ownlist.go       the JournalNodes that they actually use
 //	caller.go        authenticated connections
-//	rolledits.go     rolling the edit log
+//	rolledits.go     rolling the edit log, and querying the last synced txid
 package admin

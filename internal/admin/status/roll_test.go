@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,5 +82,15 @@ func TestRoller_Pauses(t *testing.T) {
 		if r.calls != 13 || len(r.notes) != notes {
 			t.Errorf("%v: %d calls in ten minutes: %q", fail, r.calls, r.notes)
 		}
+	}
+}
+
+// TestRoller_UnknownResult: a roll that was not answered is not reported as "not rolled".
+func TestRoller_UnknownResult(t *testing.T) {
+	r, q := newRollerForTest(), admintest.Working(3)
+	q.Nodes[0].Writing, r.fail = admin.WritingNo, admin.ErrRollUnknown
+	r.look(t, q)
+	if notes := fmt.Sprint(r.notes); !strings.Contains(notes, "unknown") || strings.Contains(notes, "not rolled") {
+		t.Error(notes)
 	}
 }

@@ -9,7 +9,7 @@ import (
 func TestWithHostName(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	for address, want := range map[string]string{
 		"0.0.0.0:8485": host + ":8485", "[::]:8485": host + ":8485", ":8485": host + ":8485",
