@@ -182,8 +182,8 @@ func (o *outage) executeOn(host int, step remedy.Step) error {
 		}
 		step.Command = rest
 	}
-	if _, command, asOwner := strings.Cut(step.Command, "'runuser -u %u --') "); asOwner { // Simulated disks have no owners.
-		step.Command = command
+	if words := strings.SplitN(step.Command, " ", 3); words[0] == "as_owner" { // Simulated disks have no owners.
+		step.Command = words[2]
 	}
 	words := strings.Fields(step.Command)
 	o.count("outage: types " + strings.Join(slices.DeleteFunc(slices.Clone(words), regexp.MustCompile(`\d|'`).MatchString), " "))

@@ -155,7 +155,7 @@ func printRestoreSteps(t *tool, plan *backup.Plan) {
 		}
 	}
 	t.linef("# Run the commands in bash as root, with HADOOP_CONF_DIR and HADOOP_USER_NAME exported. On a secure cluster, run kinit first.")
-	t.linef("# Stop at the first command that fails; each may be repeated.")
+	t.linef("# Stop at the first command that fails; each may be repeated until the restore has finished.")
 	if !t.IsSet("systemd") {
 		t.linef("# The commands use Hadoop's scripts, so the service user may also run them. For daemons under systemd, " +
 			"run 'journalnode restore' with --systemd.")
@@ -163,9 +163,6 @@ func printRestoreSteps(t *tool, plan *backup.Plan) {
 	printGroup("First paste these functions into each shell that you use. Pasting them changes nothing", plan.Functions())
 	for _, step := range plan.Steps {
 		printGroup("On "+step.Where+": "+step.What, step.Text)
-	}
-	if plan.Use != backup.JournalKept {
-		printGroup("Then resume backups, using a new target directory", "")
 	}
 }
 

@@ -55,16 +55,29 @@ func requireSecondMkdirUndone(o *operator.Operator) {
 }
 
 // TestRestore_Steps: on each release, the printed steps restore a mixed quorum to an earlier state, and move each old
-// journal and name directory aside.
+// journal and name directory aside. They work from the host of either NameNode, and can be repeated until they have finished.
 func TestRestore_Steps(t *testing.T) {
 	on := harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3 3.2.4"}
 	operator.OnSites(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
-		printed := o.Restore("saved", backUpTwoMkdirs(o, ""))
-		requireSecondMkdirUndone(o)
+		txid := backUpTwoMkdirs(o, "")
+		o.RestoreOn = o.NameNodes[1] // The fsimage is from the first.
+		flags := "--to " + txid
+		if !o.UsesScripts {
+			flags += " --systemd all"
+		}
+		steps := operator.ParseRestoreSteps(o.RunRestore("saved", flags))
+		if !strings.HasPrefix(steps[0].Where, o.RestoreOn.ID) {
+			t.Errorf("the first step is for %s", steps[0].Where)
+		}
 		if site.Install.Release.Version == hadoop.Hadoop342.Version {
-			o.Cite("It is safe to repeat a command.")
-			o.FollowRestore(operator.ParseRestoreSteps(printed))
+			o.Cite("It is safe to repeat a command until the restore has finished.")
+			o.FollowRestore(steps[:len(steps)-2])
+		}
+		o.FollowRestore(steps)
+		requireSecondMkdirUndone(o)
+		if output := o.Paste(o.RestoreOn.RPC, steps[0].Commands[0]); operator.Succeeded(output) {
+			t.Error("the first step of a finished restore has not refused")
 		}
 		o.RequireSuccess()
 	})
@@ -189,6 +202,7 @@ func TestRestore_SecureObserver(t *testing.T) {
 			filepath.Join(o.Observer.ConfDir(), "hdfs-site.xml"))
 		check(t, o.Observer.Start(ctx))
 		o.ResumeControllers()
+		o.RestoreOn = o.Observer
 		if printed := o.Restore("saved", backUpTwoMkdirs(o, " -D dfs.ha.namenodes.ns1=nn3")); !strings.Contains(printed, "# On nn3 (") {
 			t.Error("the image is not the observer's")
 		}

@@ -143,10 +143,6 @@ func newMachineAt(p *hacluster.Pair, book *runbook, name string, node *hadoop.Jo
 	check(p.T, p.WriteHDFS(m.tools))
 	m.server = httptest.NewServer(http.HandlerFunc(m.serveSystemctl))
 	p.T.Cleanup(m.server.Close)
-	if os.Geteuid() != 0 {
-		const runuser = "#!/bin/sh\n# Stands in for that of util-linux, which is for root.\nshift 3\nexec \"$@\"\n"
-		check(p.T, os.WriteFile(filepath.Join(m.tools, "runuser"), []byte(runuser), 0o755))
-	}
 	script := fmt.Sprintf("#!/bin/sh\n# Stands in for systemd's.\nexec curl -q -sSf -m 170 \"%s/$1/${2:-}\"\n", m.server.URL)
 	check(p.T, os.WriteFile(filepath.Join(m.tools, "systemctl"), []byte(script), 0o755))
 	const gojnSwitch = "#!/bin/sh -e\n[ $1 = to-java ] || journalnode check\n" +
@@ -168,12 +164,12 @@ func (m *machine) variables() map[string]string {
 			from = append(from, filepath.Join(j.Edits, hadoop.JournalID))
 		}
 	}
-	var admin, keytabs string
+	var admin string
 	if m.Realm != nil {
-		admin, keytabs = m.Realm.Superuser, m.Realm.Keytab("jn")+" "+m.Realm.Keytab("HTTP")
+		admin = m.Realm.Superuser
 	}
 	return map[string]string{
-		"HADOOP_USER_NAME": harness.Superuser(m.T), "ADMIN": "hdfs", "ADMIN_KEYTAB": admin, "KEYTABS": keytabs,
+		"HADOOP_USER_NAME": harness.Superuser(m.T), "ADMIN": "hdfs", "ADMIN_KEYTAB": admin,
 		"HADOOP_CONF_DIR": m.node.ConfDir(), "NS": hadoop.JournalID, "NODES": strings.Join(nodes, " "),
 		"NODE": m.node.RPC, "JN_DIR": m.node.Edits,
 		"JN_USER": harness.Superuser(m.T), "JN_GROUP": primaryGroup(m.T), "FROM": strings.Join(from, " "),

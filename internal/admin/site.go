@@ -79,6 +79,20 @@ func (c *Cluster) ConfiguredNameNodes(ctx context.Context, j peers.Journal) ([]N
 	return c.nameNodesOf(s, ns, j)
 }
 
+// LocalNameNode returns the NameNode of journal j that is configured to run on this machine. If there are several,
+// dfs.ha.namenode.id must choose one.
+func (c *Cluster) LocalNameNode(ctx context.Context, j peers.Journal) (n NameNode, found bool) {
+	all, _ := c.ConfiguredNameNodes(ctx, j) // a JournalNode's configuration need not list NameNodes
+	id := (&Site{Conf: c.Conf}).Get("dfs.ha.namenode.id")
+	local := slices.DeleteFunc(all, func(n NameNode) bool {
+		return (id != "" && n.ID != id) || !c.peers.IsLocalHost(ctx, n.Host())
+	})
+	if len(local) != 1 {
+		return NameNode{}, false
+	}
+	return local[0], true
+}
+
 // nameNodesOf returns the NameNodes of nameservice ns, or an error if the site files show that they do not write journal j.
 func (c *Cluster) nameNodesOf(s *Site, ns string, j peers.Journal) ([]NameNode, error) {
 	ids := s.NameNodeIDs(ns)

@@ -45,6 +45,8 @@ type Operator struct {
 	IsServiceUser bool
 	// UsesScripts is set if Hadoop's scripts run the daemons, and not systemd.
 	UsesScripts bool
+	// RestoreOn is the NameNode on whose machine the operator runs journalnode restore. The default is the first.
+	RestoreOn *hadoop.NameNode
 	// startsInBackground makes the start of a NameNode return before the NameNode is ready.
 	startsInBackground bool
 	controllerStopped  time.Time // when the last ZKFC that may hold the lock was stopped

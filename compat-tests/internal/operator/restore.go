@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -42,7 +43,7 @@ func (o *Operator) RunRestore(target, flags string) string {
 	out := filepath.Join(o.T.TempDir(), "out")
 	check(o.T, o.GiveToDaemons(filepath.Dir(out)))
 	command := fmt.Sprintf(`journalnode restore --yes%s %s %s/%s "it's new" >%s`, o.URLFlags(), flags, o.Dir, target, out)
-	o.mustPaste(o.NameNodes[0].RPC, command)
+	o.mustPaste(cmp.Or(o.RestoreOn, o.NameNodes[0]).RPC, command)
 	return string(must(os.ReadFile(out))(o.T))
 }
 
@@ -77,8 +78,8 @@ func (o *Operator) FollowRestore(steps []backup.Step) {
 	defer func() { o.startsInBackground = false }()
 	o.Cite("Finish each group on all its hosts before you begin the next.")
 	for _, step := range steps {
-		if strings.HasPrefix(step.What, "when all DataNodes have reported") {
-			o.waitForReports()
+		if strings.HasPrefix(step.What, "wait for the DataNodes") {
+			check(o.T, o.StartReportingDataNode()) // Some tests have had none so far.
 		}
 		for _, machine := range o.MachinesOfStep(step, steps) {
 			for _, command := range step.Commands {
@@ -94,7 +95,7 @@ func (o *Operator) FollowRestore(steps []backup.Step) {
 	check(o.T, standby.WaitState(o.Ctx, "standby"))
 }
 
-// MachinesOfStep returns the machines on which a step of a restore must run.
+// MachinesOfStep returns the machines on which a step of a restore must run. No machine runs gojn-backup.
 func (o *Operator) MachinesOfStep(step backup.Step, all []backup.Step) (machines []string) {
 	switch step.Where {
 	case "each DataNode":
@@ -114,14 +115,4 @@ func (o *Operator) MachinesOfStep(step backup.Step, all []backup.Step) (machines
 		}
 	}
 	return machines
-}
-
-// waitForReports waits until the DataNode has reported and a NameNode is active. It starts the DataNode if necessary.
-func (o *Operator) waitForReports() {
-	o.T.Helper()
-	check(o.T, o.StartReportingDataNode())
-	for _, n := range o.AllNameNodes() {
-		check(o.T, n.WaitDataNodes(o.Ctx, 1))
-	}
-	o.Await("a NameNode is active", func() bool { return o.Active() != nil })
 }

@@ -22,6 +22,7 @@ var standIns = map[string]string{
 	"hadoop-daemon.sh": `exec ask-test scripts "$1" "hadoop-hdfs-$2"`,
 	"hdfs":             `if [ "$1" = --daemon ]; then exec hadoop-daemon.sh "$2" "$3"; fi; exec "${0%/*}/jars/hdfs" "$@"`,
 	"sync":             ``,
+	"sleep":            `if [ "$1" = 10 ]; then set 1; fi; exec /bin/sleep "$1"`, // shortens the wait for the DataNodes
 }
 
 // dataNodeMachine names the DataNode's machine. The other machines are named by their RPC addresses.

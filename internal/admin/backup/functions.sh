@@ -1,15 +1,21 @@
 # shellcheck shell=bash disable=SC2016 # the inner shell expands $0
-# These are the functions that the steps of a restore use. Blank lines separate them, and each may call only earlier ones.
-# functions.go joins the lines of a function for JSON, so comments may appear only above a function.
+# These are the functions that the steps of a restore use. See shell.Functions for the format.
 
 fail() { echo "$*" >&2; return 1; }
 
-# Print the value of the first key that is set.
-conf() { local key; for key; do hdfs getconf -confKey "$key" 2>/dev/null && return; done; }
+# Print the value of the first key that is set. The daemons' user must ask, because a value may contain ${user.name}.
+conf() {
+  local key asker=${HADOOP_USER_NAME:-root}
+  id "$asker" &>/dev/null || asker=root
+  for key; do as_user "$asker" hdfs getconf -confKey "$key" 2>/dev/null && return; done
+}
 
 # Set user to the owner of the directories or, if they are new, to HADOOP_USER_NAME.
 find_user() {
   user=$(find -H "$@" -maxdepth 3 \( ! -user 0 -o -name VERSION \) -printf %u -quit 2>/dev/null)
+  if test -z "$user${HADOOP_USER_NAME-}" && [[ $1 = *root* ]]; then
+    fail "$1 has no data, and may come from \${user.name}: export the daemons' user as HADOOP_USER_NAME" || return
+  fi
   user=${user:-${HADOOP_USER_NAME:-root}}
 }
 
@@ -28,7 +34,7 @@ use_list() {
 
 use_namenode() {
   local id key list=
-  for id in $(conf dfs.ha.namenode.id "dfs.ha.namenodes.$1" | tr , ' '); do
+  for id in ${2:-$(conf dfs.ha.namenode.id "dfs.ha.namenodes.$1" | tr , ' ')}; do
     for key in dfs.namenode.{name,edits}.dir; do
       list+=,$(conf "$key.$1.$id" "$key.$1" "$key") || fail "hdfs getconf cannot read $key" || return
     done
@@ -49,9 +55,12 @@ use_datanode() {
   if conf dfs.datanode.address | grep -qE ':([1-9][0-9]{0,2}|10[01][0-9]|102[0-3])$'; then user=root; fi
 }
 
-as_daemon() {
-  if test "$(id -u)" = 0 && test "$user" != root; then runuser -u "$user" -- "$@"; else "$@"; fi
-}
+# The first argument of these three functions is the restored directory.
+unfinished() { test ! -e "$1/finished" || fail "this restore has finished. To restore again, run 'journalnode restore' again"; }
+
+require_restored() { test -r "$1/current/VERSION" || fail "cannot read $1: copy it to this host, or run this step as root"; }
+
+finish() { as_owner "$1" touch "$1/finished"; }
 
 require_stopped() {
   local dir
@@ -65,23 +74,23 @@ require_stopped() {
 move_journal_once() {
   local dir=${dirs[0]}
   test ! -e "$dir/$1" || return 0
-  as_daemon mkdir -p "$dir/current" || return
-  test ! -e "$dir/previous" || as_daemon mv -T "$dir/previous" "$dir/$1.previous" || return
-  as_daemon mv -T "$dir/current" "$dir/$1"
+  as_user "$user" mkdir -p "$dir/current" || return
+  test ! -e "$dir/previous" || as_user "$user" mv -T "$dir/previous" "$dir/$1.previous" || return
+  as_user "$user" mv -T "$dir/current" "$dir/$1"
 }
 
 move_name_dirs() {
   local dir
   for dir in "${dirs[@]}"; do
-    test ! -e "$dir/current" || as_daemon mv -T "$dir/current" "$(as_daemon mktemp -d "$dir/$1.XXX")" || return
+    test ! -e "$dir/current" || as_user "$user" mv -T "$dir/current" "$(as_user "$user" mktemp -d "$dir/$1.XXX")" || return
   done
 }
 
 # If root has restored directly into a NameNode's directory, give that to the NameNode's user.
 hand_over() {
   if test "$(id -u)" = 0 && test -O "$1"; then
-    user=${HADOOP_USER_NAME:-$(stat -c %U "$1/..")}
-    chown -R "$user:" "$1"
+    user=${HADOOP_USER_NAME:-$(find "$1/.." -prune -printf %u)}
+    chown -R "$user:$(id -g "$user" 2>/dev/null || echo 65534)" "$1"
   fi
 }
 
@@ -90,17 +99,17 @@ install_once() {
   for dir in "${dirs[@]}"; do test ! "$dir" -ef "$1" || hand_over "$1" || return; done
   for dir in "${dirs[@]}"; do
     if test "$dir" -ef "$1" || { test -e "$dir/$2" && test -e "$dir/current"; }; then continue; fi
-    test -r "$1/current/VERSION" || fail "cannot read $1: copy it to this host, or run this step as root" || return
-    require_stopped && as_daemon mkdir -p "$dir" && as_daemon rm -rf "$dir/$2.new" && as_daemon mkdir -m 700 "$dir/$2.new" || return
-    for file in "$1"/current/*; do as_daemon sh -c 'cat >"$0"' "$dir/$2.new/${file##*/}" <"$file" || return; done
-    test -e "$dir/$2" || { as_daemon mkdir -p "$dir/current" && as_daemon mv -T "$dir/current" "$dir/$2"; } || return
-    sync && as_daemon mv -T "$dir/$2.new" "$dir/current" || return
+    require_restored "$1" && require_stopped && as_user "$user" mkdir -p "$dir" || return
+    as_user "$user" rm -rf "$dir/$2.new" && as_user "$user" mkdir -m 700 "$dir/$2.new" || return
+    for file in "$1"/current/*; do as_user "$user" sh -c 'cat >"$0"' "$dir/$2.new/${file##*/}" <"$file" || return; done
+    test -e "$dir/$2" || { as_user "$user" mkdir -p "$dir/current" && as_user "$user" mv -T "$dir/current" "$dir/$2"; } || return
+    sync && as_user "$user" mv -T "$dir/$2.new" "$dir/current" || return
   done
 }
 
 initialize_once() {
   local marker=${dirs[0]}/$1.journal-filled
-  test -e "$marker" || { as_daemon hdfs namenode -initializeSharedEdits -nonInteractive && as_daemon touch "$marker"; }
+  test -e "$marker" || { as_user "$user" hdfs namenode -initializeSharedEdits -nonInteractive && as_user "$user" touch "$marker"; }
 }
 
 await_namenodes() {
@@ -118,4 +127,35 @@ activate_one() {
   local id
   for id in $(conf "dfs.ha.namenodes.$1" | tr , ' '); do hdfs haadmin -ns "$1" -transitionToActive "$id" && return; done
   fail 'no NameNode has become active: see their logs'
+}
+
+report() { timeout 60 hdfs dfsadmin -D dfs.client.failover.max.attempts=4 -fs "$1" -report "${@:2}"; }
+
+host_names() { sed -n 's/^Hostname: //p'; }
+
+# The restored NameNodes will not know the DataNodes, so save their names if HDFS is still up.
+note_datanodes() { { report "$2" 2>/dev/null || true; } | host_names | as_owner "$1" tee -a "$1/datanodes" >/dev/null; }
+
+# Wait until the known DataNodes have reported their blocks, and no other DataNode has appeared for 30 seconds.
+await_datanodes() {
+  local round live missing before='' quiet=0
+  test -z "${WITHOUT_DATANODES-}" || return 0
+  for round in {1..60}; do
+    live=$(report "$2" -live | awk -v RS= '!/Last Block Report: Never/' | host_names | sort -u)
+    missing=$({ cat "$1/datanodes" 2>/dev/null; report "$2" -dead | host_names; } | sort -u | comm -23 - <(echo "$live") | xargs)
+    if test -n "$live" && test "$live" = "$before"; then quiet=$((quiet + 1)); else quiet=0; fi
+    if test -z "$missing" && test "$quiet" -ge 3; then return 0; fi
+    echo "Waiting for the DataNodes ($round of 60). Reported: $(wc -w <<<"$live"). Missing: ${missing:-none that is known}." >&2
+    before=$live
+    sleep 10
+  done
+  echo "These DataNodes have not reported in time: ${missing:-all}. Start them, and repeat this command." >&2
+  fail "If they are lost, first run: export WITHOUT_DATANODES=yes"
+}
+
+# The new target is a directory in the old one, so that it has the same disk and owner.
+change_backup_target() {
+  test -e "$1" || { echo "There is no $1. If backups run in another way, give them a new target."; return; }
+  sed -i -E "/^\s*BACKUP_TARGET=/ { s|/after-restore-[0-9-]+||; s|/?([\"']?)\s*$|/$2\1| }" "$1" &&
+    grep BACKUP_TARGET= "$1" && systemctl restart gojn-backup
 }

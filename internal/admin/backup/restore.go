@@ -83,6 +83,12 @@ func (t *Target) Plan(
 	from, liveErr := live()
 	if liveErr == nil {
 		s.editsDir = from.Cluster.Settings.DirFor(from.Journal.Nameservice)
+		// The restored directory is on this machine, so prefer the NameNode that runs here.
+		if local, found := from.Cluster.LocalNameNode(ctx, from.Journal); found && local.ID != s.ID {
+			s.ID = local.ID
+			s.Host = local.Host()
+			s.Dirs = nil
+		}
 	}
 	var warning string
 	switch {

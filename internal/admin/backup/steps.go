@@ -84,10 +84,12 @@ func (s restoreScript) steps() (list []Step) {
 	if !compat.SafeModeForceExit.In(compat.VersionOf(s.Release)) {
 		leave = "leave"
 	}
+	add(true, first, "check that the restored directory is on this machine, and note which DataNodes exist",
+		chained(s.guard(), call("require_restored", s.restoredDir), call("note_datanodes", s.restoredDir)+" "+fs))
 	add(s.use == JournalUnknown, journalNodes, "check that the node has no journal", chained(s.choose(journalNodeDaemon),
 		`{ test ! -e "${dirs[0]}/current/VERSION" || fail "${dirs[0]} has a journal: start the JournalNodes and restore again"; }`))
 	add(rewinds, dataNodes, "stop it", s.stop(dataNodeDaemon))
-	add(s.AutomaticFailover, controllers, "stop the ZKFC", s.controlOnly("stop", zkfcDaemon))
+	add(s.AutomaticFailover, controllers, "stop the ZKFC", chained(s.guard(), s.controlOnly("stop", zkfcDaemon)))
 	add(true, "each NameNode", "stop it", s.stop(nameNodeDaemon))
 	// Stop all JournalNodes before starting any. Otherwise a restarted node could copy the old journal from another
 	// node (dfs.journalnode.enable.sync.format).
@@ -97,7 +99,7 @@ func (s restoreScript) steps() (list []Step) {
 		chained(s.stop(journalNodeDaemon), call("move_journal_once", s.movedAsideName())))
 	add(rewinds, journalNodes, "start the JournalNode once the previous step is done on all JournalNodes",
 		s.controlOnly("start", journalNodeDaemon))
-	what := "move the NameNode's directories aside and install the restored directory, which must be on this machine"
+	what := "move the NameNode's directories aside and install the restored directory"
 	if rewinds {
 		what += "; then initialize the shared edits"
 	}
@@ -113,16 +115,20 @@ func (s restoreScript) steps() (list []Step) {
 		`test "$(conf dfs.ha.nn.not-become-active-in-safemode)" = true || hdfs dfs -ls `+fs+"/")
 	add(rewinds, dataNodes, "start the DataNode; from here on it may delete the blocks of all files that were not restored",
 		s.controlOnly("start", dataNodeDaemon))
-	add(rewinds, first, "when all DataNodes have reported, leave safe mode and list the files with missing blocks",
-		fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave), "hdfs fsck "+fs+"/")
-	add(!rewinds, first, "when all DataNodes have reported, check the files", "hdfs fsck "+fs+"/")
+	await := chained(s.guard(), call("await_datanodes", s.restoredDir)+" "+fs)
+	finish := call("finish", s.restoredDir)
+	add(rewinds, first, "wait for the DataNodes, leave safe mode, and list the files with missing blocks",
+		chained(await, fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave), finish), "hdfs fsck "+fs+"/")
+	add(!rewinds, first, "wait for the DataNodes, and check the files", chained(await, finish), "hdfs fsck "+fs+"/")
+	add(rewinds, "the host that runs gojn-backup", "give the backup a new target, because the old one cannot be continued",
+		call("change_backup_target", "/etc/default/gojn-backup", "after-restore-"+s.timestamp()))
 	return list
 }
 
 func newStep(where, what string, commands []string) Step {
 	step := Step{Where: where, What: what, Text: strings.Join(commands, "\n")}
 	for _, command := range commands {
-		step.Commands = append(step.Commands, standalone(command))
+		step.Commands = append(step.Commands, functions.Standalone(command))
 	}
 	return step
 }
@@ -136,6 +142,10 @@ func call(function string, args ...string) string {
 	}
 	return function
 }
+
+// guard returns a command that fails if the restore has finished. Only the machine with the restored directory knows that,
+// so the first step runs there.
+func (s restoreScript) guard() string { return call("unfinished", s.restoredDir) }
 
 // choose returns a command that looks up a daemon's directories and user, as configured on the machine that runs it.
 //
@@ -158,9 +168,9 @@ func (s restoreScript) control(verb string, d Daemon) string {
 	case slices.Contains(s.systemd, d):
 		return fmt.Sprintf("systemctl %s hadoop-hdfs-%s", verb, d)
 	case compat.DaemonOption.In(compat.VersionOf(s.Release)):
-		return fmt.Sprintf("as_daemon hdfs --daemon %s %s", verb, d)
+		return fmt.Sprintf(`as_user "$user" hdfs --daemon %s %s`, verb, d)
 	}
-	return fmt.Sprintf("as_daemon hadoop-daemon.sh %s %s", verb, d)
+	return fmt.Sprintf(`as_user "$user" hadoop-daemon.sh %s %s`, verb, d)
 }
 
 // controlOnly is like control, for a step that does nothing else with the daemon.
@@ -174,23 +184,25 @@ func (s restoreScript) controlOnly(verb string, d Daemon) string {
 // stop returns a command that chooses and stops a daemon, and checks that it has exited. Both Hadoop's scripts and
 // systemctl succeed without effect if the other one has started the daemon.
 func (s restoreScript) stop(d Daemon) string {
-	return chained(s.choose(d), s.control("stop", d), "require_stopped")
+	return chained(s.guard(), s.choose(d), s.control("stop", d), "require_stopped")
 }
 
 // movedAsideName returns the name that current/ is renamed to. The old data stays inside its storage directory, because
 // that directory may be a mount point, and a JournalNode would mistake a sibling directory for another journal.
 func (s restoreScript) movedAsideName() string {
-	return "before-restore-" + s.now.UTC().Format("20060102-150405")
+	return "before-restore-" + s.timestamp()
 }
+
+func (s restoreScript) timestamp() string { return s.now.UTC().Format("20060102-150405") }
 
 // install returns a command that installs the restored directory and starts the NameNode. It is safe to run twice. It
 // omits -force, so that -initializeSharedEdits refuses to overwrite a journal that was not moved aside.
 func (s restoreScript) install() string {
-	commands := []string{call("use_dirs", s.Dirs...)}
+	choose := call("use_dirs", s.Dirs...)
 	if len(s.Dirs) == 0 {
-		commands[0] = s.choose(nameNodeDaemon)
+		choose = call("use_namenode", s.Nameservice, s.ID)
 	}
-	commands = append(commands, call("install_once", s.restoredDir, s.movedAsideName()))
+	commands := []string{s.guard(), choose, call("install_once", s.restoredDir, s.movedAsideName())}
 	if s.use != JournalKept {
 		commands = append(commands, call("initialize_once", s.movedAsideName()))
 	}
@@ -202,5 +214,5 @@ func (s restoreScript) install() string {
 // bootstraps the NameNode and starts it. If repeated, it moves them aside again under a new name.
 func (s restoreScript) bootstrap() string {
 	return chained(s.stop(nameNodeDaemon), call("move_name_dirs", s.movedAsideName()),
-		"as_daemon hdfs namenode -bootstrapStandby -force", s.control("start", nameNodeDaemon))
+		`as_user "$user" hdfs namenode -bootstrapStandby -force`, s.control("start", nameNodeDaemon))
 }

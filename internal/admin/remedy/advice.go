@@ -17,11 +17,15 @@
 package remedy
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
 )
@@ -44,6 +48,19 @@ type Step struct {
 	Chained bool `json:"-"`
 	// needsDir is set if the step asks the operator to fill in a node's edits directory.
 	needsDir bool
+}
+
+// MarshalJSON includes in the command the shell functions that it calls, so that a script can run each command in a new shell.
+func (s Step) MarshalJSON() ([]byte, error) {
+	if functions := shell.OwnerFunctions(); functions.NeededBy(s.Command) != "" {
+		s.Command = "{ " + functions.Standalone(s.Command) + "; }"
+	}
+	type plain Step
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(plain(s))
+	return text.Bytes(), err
 }
 
 // A Question is a decision that is left to the operator.
@@ -94,6 +111,7 @@ func (a Advice) Lines() []string {
 	for i, step := range a.Next {
 		if i == 0 || step.On != a.Next[i-1].On {
 			lines = append(lines, heading(step.On))
+			lines = append(lines, functionLines(a.Next[i:])...)
 		}
 		line := "    " + step.Command
 		if i+1 < len(a.Next) && a.Next[i+1].Chained {
@@ -106,6 +124,18 @@ func (a Advice) Lines() []string {
 	}
 	if a.Question != nil {
 		lines = append(lines, "decide: "+a.Question.String())
+	}
+	return lines
+}
+
+// functionLines returns the definitions of the shell functions that the steps below the first heading call.
+func functionLines(steps []Step) (lines []string) {
+	commands := ""
+	for i := 0; i < len(steps) && steps[i].On == steps[0].On; i++ {
+		commands += steps[i].Command + "\n"
+	}
+	for line := range strings.Lines(shell.OwnerFunctions().NeededBy(commands)) {
+		lines = append(lines, "    "+strings.TrimSuffix(line, "\n"))
 	}
 	return lines
 }
@@ -128,11 +158,8 @@ func run(hosts string, steps ...Step) Advice {
 	return Advice{Next: steps}
 }
 
-// asOwner returns a command that runs as the owner of dir, which must be quoted already. It does not call runuser, which
-// works only for root, if the directory belongs to root or to the current user.
-func asOwner(dir, command string) string {
-	return "$(find " + dir + "/ -prune ! -user 0 ! -user $(id -u) -printf 'runuser -u %u --') " + command
-}
+// asOwner returns a command that runs as the owner of dir, which must be quoted already.
+func asOwner(dir, command string) string { return "as_owner " + dir + " " + command }
 
 // ask returns advice that consists of a question.
 func ask(section Section, format string, args ...any) Advice {

@@ -137,7 +137,7 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 			Note: "replace OWN_DIR with dfs.namenode.name.dir; if dfs.namenode.edits.dir is separate, back it up first"},
 		Step{Command: "systemctl stop " + nameNodeUnit},
 		Step{Command: "cp -a OWN_DIR/. OWN_DIR.$(date +%s)"},
-		Step{Command: asOwner("OWN_DIR", "hdfs namenode -bootstrapStandby -force"), Note: "runs as the owner of the name directory"},
+		Step{Command: asOwner("OWN_DIR", "hdfs namenode -bootstrapStandby -force")},
 		Step{Command: "systemctl start " + nameNodeUnit})
 }
 

@@ -232,8 +232,9 @@ func checkChoice(d diagnose.Diagnosis, advice Advice) string {
 // stubs replace the programs in the steps. Each prints its arguments, and fails if it is call number $FAIL or has a placeholder.
 const stubs = `exec 3>&1
 stub() { calls=$((calls+1)); echo "$*" >&3; [[ $calls != "$FAIL" && $* != *_DIR* ]] || { echo FAILED >&3; return 1; }; }
-find() { :; }
-for name in systemctl journalnode hdfs ls cp mv df dmesg test; do eval "$name() { stub $name \"\$@\" && echo OFF; }"; done
+find() { echo root; }
+for name in systemctl journalnode hdfs ls cp mv df dmesg; do eval "$name() { stub $name \"\$@\" && echo OFF; }"; done
+test() { if [[ ${FUNCNAME[1]} = as_user ]]; then builtin test "$@"; else stub test "$@"; fi; }
 `
 
 // checkInShell checks rule 4: it runs the steps in bash as they are, and then with filled placeholders and each command failing in turn.

@@ -137,6 +137,18 @@ func (p *Peers) addOwnAddress(peer Peer, at netip.Addr) {
 	}
 }
 
+// IsLocalHost reports whether host resolves to an address of this machine.
+func (p *Peers) IsLocalHost(ctx context.Context, host string) bool {
+	addrs, _ := p.resolve(ctx, host)
+	interfaces, _ := p.cfg.Interfaces()
+	return slices.ContainsFunc(addrs, func(addr netip.Addr) bool {
+		return addr.IsLoopback() || slices.ContainsFunc(interfaces, func(a net.Addr) bool {
+			own, isIP := a.(*net.IPNet)
+			return isIP && own.IP.Equal(addr.AsSlice())
+		})
+	})
+}
+
 // Addresses returns the addresses of a node, or none if its name does not resolve.
 func (p *Peers) Addresses(ctx context.Context, peer Peer) (all []netip.AddrPort) {
 	addrs, _ := p.resolve(ctx, peer.Host)
