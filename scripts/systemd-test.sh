@@ -227,6 +227,16 @@ secure() {
   expect "with its principal" "*Kerberos is on*jn/localhost@EXAMPLE.COM*" log
 }
 
+# backs_up checks that the service can write to the target of the manual's recipe. There is no NameNode, so it saves no fsimage.
+backs_up() {
+  site_xml dfs.journalnode.edits.dir /data/1/journal/below dfs.namenode.shared.edits.dir qjournal://localhost:8485/ns1
+  inside bash -euc "$(block backup-service backup-targets | sed 's|/usr/share|/usr/local/share|')"
+  await "the backup service runs" "active" inside systemctl is-active gojn-backup
+  expect "and can write to its target" "" inside runuser -u hdfs -- touch /backup/hdfs/probe
+  inside systemctl disable --now gojn-backup
+  site_xml dfs.journalnode.edits.dir /data/1/journal/below
+}
+
 goes() {
   steps remove-files
   expect "it is gone" "not-found" shows LoadState
@@ -547,6 +557,7 @@ for release in "${@:-bookworm}"; do
     starts_despite_roll
     refuses
     hardened
+    backs_up
     secure
     [ "$failed" = 0 ] || log | tail -n 60
     sites_own

@@ -45,6 +45,8 @@ type JournalHealth struct {
 	// Unused is set if the configuration names only other journals and no NameNode has used this journal since the node
 	// started. The faults of an unused journal do not make the node degraded.
 	Unused bool `json:"unused,omitempty"`
+	// RetiredAt is the time at which an operator ran "journalnode retire" for this unused journal, or zero.
+	RetiredAt time.Time `json:"retiredAt,omitzero"`
 	// Faults lists and classifies the problems that the error fields below describe. Older versions of gojn do not send
 	// it, so clients should call AllFaults.
 	Faults fault.List `json:"faults,omitempty"`

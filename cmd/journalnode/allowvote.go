@@ -96,7 +96,7 @@ func ownLocalJournal(c *cli.Context, conf hadoopconf.Options, jid string) (setti
 	if err := journal.CheckJournalID(jid); err != nil {
 		return nil, "", err
 	}
-	if settings, err = readClientSettings(conf); err != nil {
+	if settings, err = readLocalSettings(conf); err != nil {
 		return nil, "", err
 	}
 	if err := checkEditsDirs(c.App.ErrWriter, settings, jid); err != nil {

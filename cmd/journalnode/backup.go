@@ -123,6 +123,7 @@ func runBackup(t *tool) error {
 		if err := admin.Sleep(t.ctx, time.Until(next)); err != nil {
 			return err
 		}
+		b.followSiteFiles()
 	}
 }
 
@@ -133,6 +134,7 @@ type backupRun struct {
 	source     *admin.Cluster
 	interval   time.Duration // interval between rounds, or 0 for a single round
 	journals   map[peers.Journal]*journalBackup
+	confError  string // the last error that followSiteFiles has reported
 }
 
 // A journalBackup holds the state of one journal's backup that is carried over from round to round.
@@ -144,6 +146,31 @@ type journalBackup struct {
 func (b *backupRun) close() {
 	for _, j := range b.journals {
 		j.session.Close()
+	}
+}
+
+// followSiteFiles switches to the cluster that the site files now describe, if they have changed. It keeps the old cluster
+// while the files are invalid, as they may be in the middle of a change.
+func (b *backupRun) followSiteFiles() {
+	source := b.source
+	changed, err := source.ConfHasChanged()
+	if changed {
+		source, err = b.cluster()
+	}
+	if err != nil && err.Error() != b.confError {
+		b.notef("warning: the backup keeps its configuration, because the site files cannot be used: %v", err)
+	}
+	b.confError = errorText(err)
+	if !changed || err != nil {
+		return
+	}
+	b.notef("note: the site files have changed, and the backup now uses them")
+	b.source = source
+	for j, state := range b.journals {
+		if !slices.Contains(source.Journals, j) {
+			state.session.Close()
+			delete(b.journals, j)
+		}
 	}
 }
 
@@ -199,8 +226,9 @@ func (b *backupRun) save(j peers.Journal, session *backup.Session, showProgress 
 	if !showProgress {
 		progress = func(int, int) {}
 	}
-	look := func() (admin.Quorum, error) { return b.source.PollForReading(b.ctx, j) }
-	return target.Save(b.ctx, backup.Source{Cluster: b.source, Journal: j, Poll: look, Timeout: b.Duration("timeout"),
+	source := b.source // An fsimage download may outlast the round.
+	look := func() (admin.Quorum, error) { return source.PollForReading(b.ctx, j) }
+	return target.Save(b.ctx, backup.Source{Cluster: source, Journal: j, Poll: look, Timeout: b.Duration("timeout"),
 		NameDirs: b.StringSlice("name-dir"), Session: session}, progress)
 }
 

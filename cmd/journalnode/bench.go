@@ -12,7 +12,6 @@ import (
 
 	"gojn/internal/admin/check"
 	"gojn/internal/admin/diskbench"
-	"gojn/internal/config/hadoopconf"
 	"gojn/storage/vfs"
 )
 
@@ -45,14 +44,10 @@ func benchDir(t *tool) (string, error) {
 	if len(t.positional) > 0 {
 		return filepath.Abs(t.positional[0])
 	}
-	if t.conf.ConfDir == "" && len(t.conf.Files)+len(t.conf.Defines) == 0 {
+	if !t.hasConf() {
 		return "", errors.New("specify a directory on the disk, or the configuration directory with --config")
 	}
-	conf, err := hadoopconf.Load(t.conf)
-	if err != nil {
-		return "", err
-	}
-	s, err := hadoopconf.ReadClient(conf)
+	s, err := readLocalSettings(t.conf)
 	if err != nil {
 		return "", err
 	}

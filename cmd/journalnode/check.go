@@ -6,6 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/check"
+	"gojn/internal/admin/owner"
 )
 
 func checkCommand() *cli.Command {
@@ -26,7 +27,12 @@ is 1 if a check has failed, and otherwise 0.`,
 }
 
 func checkMachine(t *tool) error {
-	findings := check.Run(t.ctx, nodeOptions(t.arguments))
+	o := nodeOptions(t.arguments)
+	var err error
+	if o.Conf, err = owner.AsNodeUser(o.Conf); err != nil {
+		o.Warnings = append(o.Warnings, err.Error())
+	}
+	findings := check.Run(t.ctx, o)
 	if t.ctx.Err() != nil {
 		return t.ctx.Err()
 	}

@@ -20,6 +20,7 @@ func commands() []*cli.Command {
 		editsCommand(),
 		allowVoteCommand(),
 		allowGapCommand(),
+		retireCommand(),
 		completionCommand(),
 		manCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},

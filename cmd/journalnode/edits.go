@@ -16,7 +16,6 @@ import (
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/editops"
 	"gojn/internal/admin/edits"
-	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
@@ -220,8 +219,8 @@ func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 		logs = append(logs, found...)
 	}
 	if len(logs) == 0 {
-		return nil, fmt.Errorf("no journal in %s (dfs.journalnode.edits.dir); specify a path, %s for the running nodes, or the site "+
-			"files with --config", strings.Join(paths, ", "), quorumSource)
+		return nil, fmt.Errorf("%w in %s (dfs.journalnode.edits.dir); specify a path, %s for the running nodes, or the site "+
+			"files with --config", errNoLocalJournal, strings.Join(paths, ", "), quorumSource)
 	}
 	wanted := t.StringSlice("journal")
 	for _, jid := range wanted {
@@ -235,11 +234,7 @@ func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 }
 
 func configuredEditsDirs(t *tool) ([]string, error) {
-	conf, err := hadoopconf.Load(t.conf)
-	if err != nil {
-		return nil, err
-	}
-	s, err := hadoopconf.ReadClient(conf)
+	s, err := readLocalSettings(t.conf)
 	if err != nil {
 		return nil, err
 	}

@@ -24,7 +24,7 @@ is a node or the quorum, only finalized segments are compared. The exit code is 
 or gap, and otherwise 1.`,
 		Args:   true,
 		Flags:  editsFlags(txidFlags()...),
-		Action: editsAction(2, diffEdits),
+		Action: editsAction(2, withDefaultConf(diffEdits)),
 	}
 }
 

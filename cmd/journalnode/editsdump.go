@@ -30,7 +30,7 @@ reports them on standard error, and the exit code is then 1. Several sources are
 			&cli.StringFlag{Name: "oev",
 				Usage: "print XML as Hadoop `MAJOR` (2 or 3) does; by default the segment's layout version decides"},
 			layoutFlag())...),
-		Action: editsAction(-1, dumpEdits),
+		Action: editsAction(-1, withDefaultConf(dumpEdits)),
 	}
 }
 

@@ -23,7 +23,7 @@ The command takes the txids of a finalized segment from its file name; "edits ve
 is wrong.` + editsSourceHelp,
 		Args:   true,
 		Flags:  editsFlags(),
-		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.List, printEditsTable) }),
+		Action: editsAction(-1, withDefaultConf(func(t *tool) error { return listEdits(t, edits.List, printEditsTable) })),
 	}
 }
 
@@ -37,7 +37,7 @@ The command reports each corrupt region, and the transactions that can be salvag
 wrong.` + editsSourceHelp,
 		Args:   true,
 		Flags:  editsFlags(),
-		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) }),
+		Action: editsAction(-1, withDefaultConf(func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) })),
 	}
 }
 

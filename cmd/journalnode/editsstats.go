@@ -25,7 +25,7 @@ the output says so.` + editsSourceHelp,
 			&cli.IntFlag{Name: "depth", Value: 3, Usage: "group the operations by directory, down to `N` levels"},
 			&cli.IntFlag{Name: "top", Value: 10, Usage: "show the `N` busiest directories and clients"},
 			layoutFlag())...),
-		Action: editsAction(-1, countEdits),
+		Action: editsAction(-1, withDefaultConf(countEdits)),
 	}
 }
 

@@ -53,7 +53,7 @@ The exit code is 0 if nothing is wrong or everything was repaired, 1 if a fault 
 			&cli.StringFlag{Name: "history-of",
 				Usage: "if the nodes' edit logs have diverged, keep that of `NODE` and discard the conflicting edits"},
 			targetConfigFlag(), preferBackupFlag(), maxWaitFlag(3*time.Minute)),
-		Action: toolAction(1, runFsck),
+		Action: toolAction(1, withDefaultConf(runFsck)),
 	}
 }
 
@@ -191,7 +191,7 @@ func becomeOwnerOfAll(roots []string) (vfs.FS, error) {
 // checkConfiguredRoots calls checkEditsDirs for the journals in roots that are in one of the node's configured edits
 // directories. Other directories, such as one that another Hadoop release uses, are assumed to be a deliberate choice.
 func checkConfiguredRoots(t *tool, roots []string) error {
-	s, err := readClientSettings(t.conf)
+	s, err := readLocalSettings(t.conf)
 	if err != nil || len(s.OtherDirs) == 0 {
 		return nil //nolint:nilerr // a directory can be checked without the site files
 	}

@@ -23,7 +23,9 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	executable = filepath.Join(dir, "journalnode")
-	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w -X main.version=under-test", "-o", executable, ".")
+	// The default directory is relative, so that a script can provide it and no test reads this machine's site files.
+	const flags = "-s -w -X main.version=under-test -X main.defaultConfDir=etc/hadoop/conf"
+	build := exec.Command("go", "build", "-trimpath", "-ldflags", flags, "-o", executable, ".")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "building the command: %v\n%s", err, out)

@@ -31,7 +31,7 @@ provided that a majority of the nodes can accept the new segment. --roll require
 		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "retry until the answer is yes"}, rollFlag(), maxWaitFlag(10*time.Minute),
 			&cli.BoolFlag{Name: "self", Usage: "ask about the node at this machine's dfs.journalnode.rpc-address"},
 			&cli.BoolFlag{Name: "after-start", Usage: "as in the systemd unit: mind only this node's journals, and accept the arguments of run"}),
-		Action: newAction(parseRestartArguments, 1, safeToRestart),
+		Action: newAction(parseRestartArguments, 1, withDefaultConf(safeToRestart)),
 	}
 }
 

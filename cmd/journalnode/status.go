@@ -24,7 +24,7 @@ Begin here when HDFS is in trouble. The command queries all JournalNodes in dfs.
 configured NameNodes. The exit code is 0 if nothing is wrong, 1 if something is wrong, and 2 if the command cannot tell which nodes to
 query.`,
 		Flags:  clusterFlags(),
-		Action: toolAction(0, showStatus),
+		Action: toolAction(0, withDefaultConf(showStatus)),
 	}
 }
 

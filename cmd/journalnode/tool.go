@@ -123,7 +123,12 @@ func journalFlag() cli.Flag {
 
 // clusterFlags returns a command's own flags, followed by --json and the flags that tool.cluster reads.
 func clusterFlags(own ...cli.Flag) []cli.Flag {
-	return slices.Concat(own, []cli.Flag{journalFlag(), jsonFlag(),
+	return slices.Concat(own, []cli.Flag{journalFlag(), jsonFlag()}, connectionFlags())
+}
+
+// connectionFlags returns the flags that tool.clusterFor reads.
+func connectionFlags() []cli.Flag {
+	return slices.Concat([]cli.Flag{
 		&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "wait at most `DURATION` for a node's answer"},
 		&cli.StringSliceFlag{Name: "url",
 			Usage: "on a secure cluster, use `URL` for a node that does not listen on the configured HTTP port"},
@@ -131,8 +136,12 @@ func clusterFlags(own ...cli.Flag) []cli.Flag {
 }
 
 // cluster returns a client for the JournalNodes that the configuration and the flags specify.
-func (t *tool) cluster() (*admin.Cluster, error) {
-	o := admin.Options{Conf: t.conf, Journals: t.StringSlice("journal"), Timeout: t.Duration("timeout"), Unnamed: true,
+func (t *tool) cluster() (*admin.Cluster, error) { return t.clusterFor(t.StringSlice("journal")) }
+
+// clusterFor is like cluster, but selects the given journals, or all journals if there are none.
+func (t *tool) clusterFor(journals []string) (*admin.Cluster, error) {
+	conf, _ := owner.AsNodeUser(t.conf) // Only localCluster depends on the edits directory.
+	o := admin.Options{Conf: conf, Journals: journals, Timeout: t.Duration("timeout"), Unnamed: true,
 		OnlyLocal: t.Bool("after-start"), Note: func(text string) { t.notef("%s", text) }}
 	if o.Timeout <= 0 {
 		return nil, errors.New("--timeout must be above 0, such as 5s")
@@ -150,6 +159,9 @@ func (t *tool) cluster() (*admin.Cluster, error) {
 // localCluster is like cluster, but also calls checkEditsDirs for the cluster's journals. It is for commands that
 // modify the local edits directories.
 func (t *tool) localCluster() (*admin.Cluster, error) {
+	if _, err := owner.AsNodeUser(t.conf); err != nil {
+		return nil, err
+	}
 	c, err := t.cluster()
 	if err != nil {
 		return nil, err
@@ -268,4 +280,13 @@ func readClientSettings(o hadoopconf.Options) (*hadoopconf.JournalNode, error) {
 		return nil, err
 	}
 	return hadoopconf.ReadClient(conf)
+}
+
+// readLocalSettings is like readClientSettings, for a command that uses the local node's edits directories.
+func readLocalSettings(o hadoopconf.Options) (*hadoopconf.JournalNode, error) {
+	o, err := owner.AsNodeUser(o)
+	if err != nil {
+		return nil, err
+	}
+	return readClientSettings(o)
 }

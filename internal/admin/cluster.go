@@ -101,12 +101,15 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 	return c, err
 }
 
+// ErrNoJournals is the error of Open if the configuration names no journal.
+var ErrNoJournals = errors.New(
+	"dfs.namenode.shared.edits.dir is not set: specify the configuration directory with --config or HADOOP_CONF_DIR")
+
 // chooseJournals returns the wanted journals, or all configured journals if wanted is empty. The badKeys argument
 // reports invalid configuration keys. Such a key may hide a journal, so it makes a request for all journals fail.
 func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) ([]peers.Journal, error) {
 	if len(configured) == 0 && badKeys == nil {
-		return nil, errors.New(
-			"dfs.namenode.shared.edits.dir is not set: specify the configuration directory with --config or HADOOP_CONF_DIR")
+		return nil, ErrNoJournals
 	}
 	if len(wanted) == 0 || len(configured) == 0 {
 		return configured, badKeys
@@ -122,6 +125,16 @@ func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) 
 		}
 	}
 	return slices.DeleteFunc(configured, func(j peers.Journal) bool { return !slices.Contains(wanted, j.ID) }), nil
+}
+
+// ConfHasChanged reads the site files again, and reports whether any key has another value than in c.Conf.
+func (c *Cluster) ConfHasChanged() (bool, error) {
+	now, err := hadoopconf.Load(c.options.Conf)
+	if err != nil {
+		return false, err
+	}
+	same := func(a, b hadoopconf.Property) bool { return a.Key == b.Key && a.Value == b.Value }
+	return !slices.EqualFunc(now.Properties(), c.Conf.Properties(), same), nil
 }
 
 // Timeout returns the value of Options.Timeout.

@@ -32,6 +32,18 @@ const (
 type journalActivity struct {
 	open       bool // the node may have a segment open for writing
 	recentEdit bool // the last edit arrived within abandonedAfter, or at an unknown time
+	// lastEdit and retiredAt are zero if the node reports no such time.
+	lastEdit, retiredAt time.Time
+}
+
+// isRetired reports whether a node has marked the journal as retired, and no node has received an edit since.
+func isRetired(nodes map[peers.Peer]journalActivity) bool {
+	var times []time.Time
+	for _, n := range nodes {
+		times = append(times, n.lastEdit)
+	}
+	lastEdit := slices.MaxFunc(times, time.Time.Compare)
+	return slices.ContainsFunc(slices.Collect(maps.Values(nodes)), func(n journalActivity) bool { return n.retiredAt.After(lastEdit) })
 }
 
 // FindJournals queries the nodes for journals that are missing from the configuration. It adds such a journal to
@@ -113,6 +125,7 @@ func (c *Cluster) addDiscoveredJournals(ctx context.Context, limit, stragglers t
 		isNameservice := slices.Contains(c.Settings.SharedEdits.Nameservices, jid) &&
 			!slices.ContainsFunc(c.configured, func(j peers.Journal) bool { return j.Nameservice == jid })
 		switch {
+		case !wanted && isRetired(seen[jid]):
 		case wanted || isNameservice || (open && recent):
 			bestMatch := slices.MaxFunc(c.configured, func(a, b peers.Journal) int {
 				return countReporting(nodes[a], seen[jid]) - countReporting(nodes[b], seen[jid])
@@ -284,8 +297,17 @@ func (c *Cluster) fillActivity(ctx context.Context, client nodeclient.Client, pe
 		_, jid, _ := strings.Cut(bean.Name, "name=Journal-")
 		if _, unnamed := found[jid]; unnamed && bean.BatchesWritten > 0 {
 			// The node has written to the journal since startup, so the journal is open and safe to query by RPC.
-			lately := bean.LastJournalTimestamp == nil || time.Since(time.UnixMilli(*bean.LastJournalTimestamp)) < abandonedAfter
-			found[jid] = journalActivity{open: mayBeOpen(jid), recentEdit: lately}
+			activity := journalActivity{open: mayBeOpen(jid), recentEdit: true}
+			if bean.LastJournalTimestamp != nil {
+				activity.lastEdit = time.UnixMilli(*bean.LastJournalTimestamp)
+				activity.recentEdit = time.Since(activity.lastEdit) < abandonedAfter
+			}
+			found[jid] = activity
+		}
+	}
+	for _, j := range health.Journals {
+		if _, unnamed := found[j.JournalID]; unnamed && !j.RetiredAt.IsZero() {
+			found[j.JournalID] = journalActivity{retiredAt: j.RetiredAt}
 		}
 	}
 	return ctx.Err()

@@ -187,6 +187,7 @@ func (d *Daemon) initNode(
 	})
 	d.peerWatch = peerwatch.New(peerwatch.Config{
 		Node:      d.node,
+		FS:        fsys,
 		Peers:     d.peers,
 		Fetcher:   fetchers.Fetcher,
 		FullPoll:  d.peers.Poll,

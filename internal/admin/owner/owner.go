@@ -1,10 +1,11 @@
 // Package owner makes a command that root has started act as the owner of a journal's directory. The node can then use
 // the files that the command creates, and the node's user cannot abuse root's rights by changing the directory.
 //
-//	owner.go   finds and checks the owner of a directory
-//	become.go  gives up root's rights
-//	keep.go    keeps access to files that only root can reach
-//	lock.go    takes over an in_use.lock that root has left behind
+//	owner.go     finds and checks the owner of a directory
+//	nodeuser.go  finds an edits directory whose name depends on the node's user
+//	become.go    gives up root's rights
+//	keep.go      keeps access to files that only root can reach
+//	lock.go      takes over an in_use.lock that root has left behind
 //
 // The tests that change the user of a process are in cmd/journalnode.
 package owner
@@ -126,7 +127,7 @@ var errNotOwner = errors.New("run the command as that user")
 // it. Otherwise it returns "". The fix is not recursive for the edits directory, which may have other contents.
 func RootWarning(editsDir string, journalDirs ...string) string {
 	var dirs, commands []string
-	user := likelyUser()
+	user := shell.Quote(likelyUser())
 	add := func(dir, command string) {
 		if onlyRootCanWrite(dir) {
 			dirs = append(dirs, dir)
@@ -151,13 +152,14 @@ func MissingDirWarning(editsDir, ancestor string) string {
 	if !onlyRootCanWrite(ancestor) {
 		return ""
 	}
-	command := fmt.Sprintf("mkdir -p %[2]s && chown %[1]s: %[2]s", likelyUser(), shell.Quote(editsDir+"/"))
+	user := shell.Quote(likelyUser())
+	command := fmt.Sprintf("mkdir -p %[2]s && chown %[1]s: %[2]s", user, shell.Quote(editsDir+"/"))
 	return fmt.Sprintf("root owns %s, so a JournalNode that runs as another user cannot create the directory, and cannot start. "+
-		"If the disk is mounted and the node runs as %s, run %s as root", ancestor, likelyUser(), shell.Cite(command))
+		"If the disk is mounted and the node runs as %s, run %s as root", ancestor, user, shell.Cite(command))
 }
 
-// likelyUser returns the name of the node's user, quoted for a shell, when no directory shows it.
-func likelyUser() string { return shell.Quote(cmp.Or(os.Getenv("HADOOP_USER_NAME"), "hdfs")) }
+// likelyUser returns the name of the node's user when no directory shows it.
+func likelyUser() string { return cmp.Or(os.Getenv("HADOOP_USER_NAME"), "hdfs") }
 
 // onlyRootCanWrite reports whether dir belongs to root, and is not shared with a group as a container's volume is.
 func onlyRootCanWrite(dir string) bool {

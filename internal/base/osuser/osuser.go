@@ -31,6 +31,17 @@ var (
 	asOtherUser = sync.OnceValues(func() (User, error) { return lookUp(os.Getuid()) })
 )
 
+// Named returns the account with the given name, if there is one.
+func Named(name string) (u User, found bool) {
+	if fields := strings.Split(commandOutput("getent", "passwd", "--", name), ":"); len(fields) == 7 {
+		return User{fields[0], fields[5]}, true
+	}
+	if local, err := user.Lookup(name); err == nil { // A container may have no getent.
+		return User{local.Username, local.HomeDir}, true
+	}
+	return User{}, false
+}
+
 // Groups returns the IDs of a user's groups, the primary group first. It returns nil if the user has no account.
 func Groups(uid int) []int {
 	var ids []string

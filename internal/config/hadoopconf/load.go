@@ -42,6 +42,8 @@ type Options struct {
 	// System overrides the emulated Java system properties, whose defaults come from systemProperties. When ${var} is
 	// expanded, a system property takes precedence over a key of the same name.
 	System map[string]string
+	// User is the source of ${user.name} and ${user.home}. If it has no name, the process's user is the source.
+	User osuser.User
 	// ReadFile returns the contents of a file. For a missing file, its error must match fs.ErrNotExist. If nil, files
 	// are read from disk and limited to 16 MiB.
 	ReadFile func(name string) ([]byte, error)
@@ -254,7 +256,11 @@ func (c *Configuration) define(kv KV) {
 // overridden by o.System.
 func systemProperties(o Options) map[string]string {
 	props := map[string]string{"java.io.tmpdir": "/tmp", "hadoop.policy.file": "hadoop-policy.xml"}
-	if u, err := osuser.Current(); err == nil {
+	u := o.User
+	if u.Name == "" {
+		u, _ = osuser.Current() // Without a name, the properties stay undefined.
+	}
+	if u.Name != "" {
 		props["user.name"] = u.Name
 		props["user.home"] = u.Home
 		props["hadoop.id.str"] = u.Name

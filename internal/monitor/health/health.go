@@ -31,8 +31,10 @@ func (r *Reporter) health(closed map[string]inspect.ClosedJournal) servlet.Healt
 		if isClosed {
 			addClosedJournalScan(&j, c)
 		}
-		h.Journals = append(h.Journals, journalHealth(j))
-		addFormatCopies(&h.Journals[len(h.Journals)-1], c.Kept)
+		entry := journalHealth(j)
+		entry.RetiredAt = r.Peers.RetiredAt(j).UTC()
+		addFormatCopies(&entry, c.Kept)
+		h.Journals = append(h.Journals, entry)
 	}
 	for _, j := range r.Node.Journals() {
 		if i := journalIndex(h, j.ID()); i >= 0 {

@@ -45,7 +45,7 @@ func (r *Reporter) Metrics() nodemetrics.State {
 	for _, h := range health.Journals {
 		c, isClosed := closed[h.JournalID]
 		// An absolute path is not a journal but an edits directory that has not been listed yet; see markNotOpen.
-		if path.IsAbs(h.JournalID) || c.Gone {
+		if path.IsAbs(h.JournalID) || c.Gone || !h.RetiredAt.IsZero() {
 			continue
 		}
 		isClosed = isClosed && snapshots[h.JournalID] == nil

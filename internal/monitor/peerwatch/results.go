@@ -41,6 +41,13 @@ func (w *Watch) InQuorum() (list []Journal) {
 			continue
 		}
 		yes, kind, reason := f.inQuorum(l)
+		switch {
+		case !w.RetiredAt(l.health).IsZero():
+			yes, kind, reason = true, "", "this journal is retired"
+		case !yes && l.health.Unused && !f.polledAt.IsZero():
+			reason = fmt.Sprintf("the site files do not name this journal, but a NameNode may still be writing to it. If its "+
+				"nameservice is gone, run 'journalnode retire %s' on each node (operations.md#retire-a-nameservice). Otherwise: %s", l.id, reason)
+		}
 		stored, _ := w.elections.Load(l.id)
 		e, _ := stored.(election)
 		inFailover := l.snapshot.Writer < e.epoch && now.Sub(e.at) < failoverGracePeriod

@@ -30,6 +30,7 @@ import (
 	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/storage/vfs"
 )
 
 const (
@@ -66,6 +67,7 @@ const (
 // Config holds the dependencies of a Watch. All fields are required.
 type Config struct {
 	Node    *jnserver.Node
+	FS      vfs.FS // the file system of the journals
 	Peers   *peers.Peers
 	Fetcher func(timeout time.Duration) *servlet.Fetcher
 	// FullPoll performs a full poll of a journal's peers; see [peers.Peers.Poll] for the arguments. A journal that is
@@ -115,6 +117,7 @@ type cacheEntry struct {
 	lastQuickPoll    quickPollResult
 	unavailablePeers int       // number of peers that were unreachable or not accepting edits at the last poll
 	countedAt        time.Time // when the peers were last counted; zero if never
+	retiredAt        time.Time // see retired.Since
 }
 
 // findings holds the results of the full polls since the local journal last changed state. A state change invalidates
@@ -164,6 +167,7 @@ func (w *Watch) Run(ctx context.Context) {
 	wg.Go(func() { w.servePageViews(ctx) })
 	checks := []*periodicCheck{
 		{run: w.checkMembership},
+		{run: w.checkRetired},
 		{run: w.checkDownloads, lastFinished: w.cfg.Now(), interval: downloadCheckDelay},
 	}
 	for ticks := w.cfg.Tick(tickInterval); ; {

@@ -53,7 +53,7 @@ func withFixture(t *testing.T, test func(s *fixture)) {
 		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
 		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
 		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
-		s.Watch = New(Config{Node: s.node, Peers: peers.New(peers.Config{}), Fetcher: func(time.Duration) *servlet.Fetcher { return nil },
+		s.Watch = New(Config{Node: s.node, FS: env.FS, Peers: peers.New(peers.Config{}), Fetcher: func(time.Duration) *servlet.Fetcher { return nil },
 			FullPoll: s.Look, QuickPoll: s.Glance,
 			Now: time.Now, Tick: time.Tick, Logger: slog.New(slog.DiscardHandler)})
 		ctx, stop := context.WithCancel(t.Context())

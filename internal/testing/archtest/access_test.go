@@ -53,6 +53,7 @@ var mayBypassAccess = map[string]string{
 	"formatcopy.prepareCopy": "it writes the record of a format's copy",
 	"formatcopy.undoFormat":  "it changes the copy before that becomes the journal",
 	"adopt.recordRefusal":    "it writes gojn.refused",
+	"retired.Mark":           "a command calls it to write gojn.retired, which the core never reads",
 }
 
 // TestExtensionsUseOnlyAccess: no extension bypasses Access to obtain the Journal or the Dir, or writes an open

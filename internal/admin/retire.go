@@ -1,0 +1,43 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"gojn/internal/cluster/peers"
+)
+
+// defaultRollPeriod is the default of dfs.ha.log-roll.period.
+const defaultRollPeriod = 2 * time.Minute
+
+// CheckAbandoned returns an error unless journal j appears to have no NameNode any more. An idle NameNode looks like a stopped
+// one, except for the rolls that its standby triggers, so the nodes must have had no call for two roll periods.
+func (c *Cluster) CheckAbandoned(ctx context.Context, j peers.Journal) error {
+	for _, n := range c.QueryNameNodes(ctx, j) {
+		if n.IsRunning() {
+			return fmt.Errorf("NameNode %s is running: stop it first", n.Name())
+		}
+	}
+	q, err := c.Poll(ctx, j)
+	if err != nil {
+		return err
+	}
+	if responding := q.Count(func(n Node) bool { return n.Reachable }); responding < q.Majority() {
+		return fmt.Errorf("only %d of %d JournalNodes respond, so a NameNode may be writing to the others", responding, len(q.Nodes))
+	}
+	period, valid := parsePeriod((&Site{Conf: c.Conf}).Get("dfs.ha.log-roll.period"))
+	if !valid || period < 0 {
+		period = defaultRollPeriod
+	}
+	for _, n := range q.Nodes {
+		if n.Health == nil || n.Health.LastCall == nil {
+			continue
+		}
+		if age := max(time.Since(n.Health.LastCall.At), 0); age < 2*period {
+			return fmt.Errorf("the NameNode on %s has called %s %v ago: stop it, and wait until %v have passed without a call",
+				n.Health.LastCall.Client, n.Address, age.Round(time.Second), 2*period)
+		}
+	}
+	return nil
+}
