@@ -307,7 +307,7 @@ func (o *Operator) Repair() {
 	o.T.Helper()
 	o.BeginRepair()
 	o.Cite("Check again, and repeat step 3 until the exit code is 0.")
-	for range 18 {
+	for steps, waits := 0, 0; steps < 18 && waits < 60; {
 		if o.keptStopped != nil && o.Active() != nil {
 			o.bootstrapPerManual(o.keptStopped)
 		}
@@ -315,6 +315,11 @@ func (o *Operator) Repair() {
 		if ok {
 			o.startZKFCs(text)
 			return
+		}
+		if strings.Contains(text, "journalnode status  # run this again when") {
+			waits++
+		} else {
+			steps++
 		}
 		o.PasteSteps(text)
 		if question := QuestionLine.FindStringSubmatch(text); question != nil {
