@@ -116,7 +116,7 @@ var knownHarmless = func() map[string]string {
 		copied + "Dir.supersede":            ours,
 		download + "Dir.completeAccepts":    "a download of ours is durable before it has its name; for Java's, storage has TestFoundDownloadIsDurable",
 		download + "Journal.recoveryAnswer": "the same",
-		"syncdir smallfile.Replace < smallfile.PersistentLong.Write < Dir.raisePromise < Dir.undoPreUpgrade < Dir.recover < Dir.reload < Dir.load": "doRollback " +
+		"syncdir smallfile.Replace < Dir.raisePromise < Dir.undoPreUpgrade < Dir.recover < Dir.reload < Dir.load": "doRollback " +
 			"needs it; here the directory becomes current/, which the start syncs before it is over (Files.SyncVisible)",
 		"syncdir smallfile.Replace < Guard.recordRefusal < Guard.reject < Guard.SetAside < Dir.supersedeFound < Dir.loadNormal < Dir.reload < Dir.load": "it is " +
 			"for epochs that an operator puts in, which the model does not have",

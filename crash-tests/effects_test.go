@@ -161,12 +161,11 @@ func (s state) afterFinalize(c call, o outcome) []state {
 	seg = seg.upTo(c.last)
 	seg.final = true
 	next.segments[c.first] = seg
-	unrecorded := next.clone()
-	unrecorded.forgetRecord(c.first)
-	if o == callSucceeded {
-		return []state{unrecorded}
+	if r, recorded := next.records[c.first]; recorded { // The record may come back for as long as the finalized segment exists.
+		r.optional = true
+		next.records[c.first] = r
 	}
-	return []state{s, next, unrecorded}
+	return atomicChange(o, s, next)
 }
 
 // afterAccept returns the possible states after acceptRecovery. The model does not know whether a copy was downloaded,

@@ -171,8 +171,8 @@ func (l *model) narrow(keep func(state) (state, bool), impossible func()) {
 	l.states = next
 }
 
-// checkPrepareResponse checks a prepareRecovery response against the model. The reported segment must survive from then
-// on.
+// checkPrepareResponse checks a prepareRecovery response against the model. The reported segment and writer's epoch
+// must survive from then on.
 func (l *model) checkPrepareResponse(first storage.TxID, a journal.RecoveryAnswer) error {
 	if l.lostPages && a.Committed == 0 {
 		a.HasCommitted = false
@@ -182,9 +182,11 @@ func (l *model) checkPrepareResponse(first storage.TxID, a journal.RecoveryAnswe
 		seg.first = first
 		r, recorded := s.records[first]
 		recorded = recorded && !r.gone && !seg.final
-		switch {
-		case a.LastWriter < s.writer || a.LastWriter > s.maxWriter || a.HasCommitted && a.Committed > s.maxCommitted:
+		if a.LastWriter < s.writer || a.LastWriter > s.maxWriter || a.HasCommitted && a.Committed > s.maxCommitted {
 			return s, false
+		}
+		s.writer = a.LastWriter
+		switch {
 		case a.Segment == nil:
 			ok := (!recorded || r.optional) && !a.HasAccepted && (seg.optional || !seg.final && seg.minEnd < first)
 			if ok {

@@ -1,13 +1,16 @@
 package crashtests
 
 import (
+	"errors"
 	"fmt"
 	"iter"
 	"math"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 
@@ -39,6 +42,9 @@ func cutPowerDuringRemovals(t *testing.T, s scenario, same *checkCache) {
 		t.Fatal(err)
 	}
 	for _, st := range s.steps {
+		if err := syncTruncations(mem); err != nil {
+			t.Fatal(err)
+		}
 		limit := math.MaxInt
 		if st.name == opRollback {
 			limit = 8 // A rollback ends by deleting each file in removed.tmp/, which yields too many subsets.
@@ -67,6 +73,27 @@ func cutPowerDuringRemovals(t *testing.T, s scenario, same *checkCache) {
 		}
 		cutPower("after the call")
 	}
+}
+
+// syncTruncations syncs the finalized segments. Each sector of their removed padding would otherwise double the number of
+// disks to check. TestPowerCutAtEachOperation covers those sectors.
+func syncTruncations(mem *vfs.Mem) error {
+	for _, dir := range []string{journalRoot + "/current/", journalRoot + "/previous/"} {
+		entries, _ := mem.ReadDir(dir) // previous/ exists only during an upgrade.
+		for _, e := range entries {
+			if s, ok := storage.ParseSegmentName(e.Name()); !ok || s.InProgress {
+				continue
+			}
+			f, err := mem.OpenFile(dir+e.Name(), os.O_RDWR, 0)
+			if err != nil {
+				return err
+			}
+			if err := errors.Join(f.Sync(), f.Close()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // repeatStep restarts the node on disk, repeats the step, and checks that the result survives another power cut.

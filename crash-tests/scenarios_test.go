@@ -33,7 +33,7 @@ func upgraded() []step {
 
 // scenarios returns all scenarios. Together they cover every RPC that changes state.
 func scenarios() []scenario {
-	return slices.Concat(writeScenarios(), recoveryScenarios(), removalScenarios(), upgradeScenarios(),
+	return slices.Concat(writeScenarios(), epochScenarios(), recoveryScenarios(), removalScenarios(), upgradeScenarios(),
 		reserveScenarios(), syncerScenarios(), repairScenarios(), rewriteScenarios())
 }
 
@@ -178,6 +178,8 @@ func removalScenarios() []scenario {
 			[]step{discard(7), newEpoch(2), start(7)}},
 		{"discardSegments of an accepted one", accepted,
 			[]step{discard(10), newEpoch(3), start(10), write(10, 10, 10, small)}},
+		{"discardSegments of a recovered one", accepted,
+			[]step{finalize(10, 13), discard(10), newEpoch(3), start(10), write(10, 10, 10, small)}},
 		{"discardSegments is refused", threeFinal(), []step{refused(discard(5)), write(10, 12, 12, small)}},
 		{"purgeLogs", threeFinal(), []step{purge(4), purge(8), purge(9), write(10, 12, 12, small)}},
 		{"purgeLogs of all but the open one", threeFinal(), []step{purge(10), restart()}},

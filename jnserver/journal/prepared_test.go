@@ -43,7 +43,7 @@ func newSyncCounter(t *testing.T) *syncCounter {
 	c.env.Reserve, c.env.Background = reserve.DefaultSize, func(task func()) { c.tasks = append(c.tasks, task) }
 	c.Journal = openJournal(t, c.env)
 	must(t, c.Format(formatRequest()))
-	c.want(7, c.newEpoch()) // two syncs each for the promise and the reserve, one per prepared file
+	c.want(6, c.newEpoch()) // one sync for the promise, two for the reserve, one per prepared file
 	c.start(2, 1, layout)
 	return c
 }
@@ -104,13 +104,13 @@ func TestSyncsOfEachCall(t *testing.T) {
 		answer, err := c.PrepareRecovery(c.w.Info(), first)
 		c.want(0, err)
 		c.want(2, c.AcceptRecovery(t.Context(), c.w.Info(), *answer.Segment, ""))
-		c.want(2, c.FinalizeLogSegment(c.w.Info(), first, first))
+		c.want(1, c.FinalizeLogSegment(c.w.Info(), first, first))
 	}
-	c.want(2, c.FinalizeLogSegment(c.w.Info(), 1, 1))
+	c.want(1, c.FinalizeLogSegment(c.w.Info(), 1, 1))
 	c.w.Committed = 1 // the journal's first committed txid needs a new file too
 	c.start(1, 2, layout)
 
-	c.want(3, c.newEpoch())
+	c.want(1, c.newEpoch())
 	recovers(2)
 	c.start(2, 3, layout)
 
@@ -118,7 +118,7 @@ func TestSyncsOfEachCall(t *testing.T) {
 	c.restart()
 	c.start(2, 4, layout+1)
 	c.restart()
-	c.want(4, c.newEpoch())
+	c.want(2, c.newEpoch())
 	recovers(4)
 	c.start(2, 5, layout+1)
 
@@ -126,9 +126,14 @@ func TestSyncsOfEachCall(t *testing.T) {
 	must(t, c.mem.Remove(journalRoot+"/"+reserve.FileName))
 	c.restart()
 	c.w = &writer{Epoch: 9}
-	c.want(2, c.Heartbeat(c.w.Info()))
+	c.want(1, c.Heartbeat(c.w.Info()))
 	c.want(0, c.Heartbeat(c.w.Info()))
 	c.start(2, 6, layout+1)
+
+	// The epoch gains a digit, so both of its files are replaced.
+	c.want(3, c.newEpoch())
+	recovers(6)
+	c.start(2, 7, layout+1)
 }
 
 // TestPreparedFiles: a prepared file is used only if this process synced it, it is unchanged, and its epoch or layout
@@ -152,18 +157,19 @@ func TestPreparedFiles(t *testing.T) {
 		syncs  int
 	}{
 		"another layout":      {func(*syncCounter) {}, layout - 1, 3},
-		"another epoch":       {func(c *syncCounter) { c.w.Epoch++ }, layout, 5},
+		"another epoch":       {func(c *syncCounter) { c.w.Epoch++ }, layout, 4},
 		"removed":             {func(c *syncCounter) { must(c.t, c.mem.RemoveAll(preparedDir)) }, layout, 4},
 		"changed":             {func(c *syncCounter) { ct.WriteFile(c.t, c.mem, preparedDir+"/segment", ct.SegmentFile(2, 5)) }, layout, 3},
 		"a failed sync":       {failing("sync", &vfs.Lost{Err: errDisk}), layout, 4},
 		"another file system": {failing("rename", syscall.EXDEV), layout, 4},
 		"another process": {func(c *syncCounter) {
 			c.restart()
-			ct.WriteFile(c.t, c.mem, preparedDir+"/epoch", []byte("2\n"))
+			ct.WriteFile(c.t, c.mem, preparedDir+"/epoch", []byte("10\n"))
 		}, layout, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newSyncCounter(t)
+			c.w.Epoch = 9 // The next epoch gains a digit, so the writer's epoch needs a new file.
 			must(t, c.newEpoch())
 			tc.harm(c)
 			c.runBackgroundTasks()
@@ -180,6 +186,7 @@ func TestPreparedSegmentIsFreedOnAFullDisk(t *testing.T) {
 			return c.Write(c.w.Info(), journal.Batch{Segment: 1, First: 2, Count: 1, Records: frameWith(2, strings.Repeat("x", 1<<20))}) == nil
 		},
 		"the reserve": func(c *syncCounter) bool {
+			c.w.Epoch = 9 // A longer number needs a new file.
 			return c.newEpoch() == nil && c.StartLogSegment(c.w.Info(), 2, layout) == nil && !c.Snapshot().Space.Reserve.Short()
 		},
 		"another journal": func(c *syncCounter) bool { return c.FreeKept() },

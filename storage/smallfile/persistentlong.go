@@ -13,6 +13,8 @@ import (
 
 // A PersistentLong durably stores a number as decimal text in a file that is replaced atomically, like Java's
 // hdfs.util.PersistentLongFile. A missing file reads as 0. A PersistentLong is not safe for concurrent use.
+//
+// Deprecated: gojn now overwrites its epochs in place. Use ReadPersistentLong, FormatLong and Replace.
 type PersistentLong struct {
 	FS   vfs.FS
 	Path string

@@ -1,6 +1,6 @@
 // Package smallfile reads and writes a journal's small metadata files so that they survive power failures, full disks
-// and failed writes. It supports numbers ([PersistentLong], [BestEffortLong]), the java.util.Properties format, and
-// atomic replacement of whole files ([Replace]).
+// and failed writes. It supports numbers ([ReadPersistentLong], [BestEffortLong]), the java.util.Properties format,
+// and atomic replacement of whole files ([Replace]).
 package smallfile
 
 import (

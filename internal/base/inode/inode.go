@@ -1,5 +1,6 @@
 // Package inode uses inode metadata to detect that a file has changed. The size and modification time are not enough,
-// because tools such as cp -p set the modification time.
+// because tools such as cp -p set the modification time. It also has the advisory lock that keeps a reader from seeing
+// half of a write.
 //
 // The package has no tests of its own; it is tested through its callers.
 package inode
@@ -25,4 +26,10 @@ func StampOf(info fs.FileInfo) (Stamp, bool) {
 		return Stamp{}, false
 	}
 	return Stamp{st.Ino, time.Unix(st.Ctim.Unix())}, true
+}
+
+// HasOtherLinks reports whether a file has more than one name. It returns false in a simulated file system.
+func HasOtherLinks(info fs.FileInfo) bool {
+	st, ok := info.Sys().(*syscall.Stat_t)
+	return ok && st.Nlink > 1
 }

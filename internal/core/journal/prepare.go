@@ -32,11 +32,12 @@ func (j *Journal) prepare(layout int32) {
 	j.mu.Lock()
 	room, fence := j.dir.RoomToPrepare(), j.fence
 	layout = cmp.Or(j.layout, layout, j.dir.Info().LayoutVersion)
+	needsEpochFile := fence.promised != fence.writer && j.dir.WriterEpochNeedsFile(fence.promised)
 	j.mu.Unlock()
 	if !room {
 		return
 	}
-	if fence.promised != fence.writer {
+	if needsEpochFile {
 		j.dir.PrepareWriterEpoch(fence.promised)
 	}
 	if !fence.committedKnown {

@@ -247,10 +247,10 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 }
 
 // recordAccept makes the decision of a recovery durable. A finalized segment is that decision already: prepareRecovery reports it and
-// ignores a record, which would cost two syncs to write and one to remove. Java writes the record in any case.
+// ignores a record, which would cost two syncs to write. Java writes the record in any case.
 func (j *Journal) recordAccept(plan acceptPlan, record storage.PaxosRecord) error {
 	if plan.finalized {
-		return j.dir.DeletePaxos(record.Start) // also makes the segment's name durable, if the sync after its rename has failed
+		return j.dir.DropObsoletePaxos(record.Start) // also makes the segment's name durable, if the sync after its rename has failed
 	}
 	return j.dir.SetPaxos(record)
 }

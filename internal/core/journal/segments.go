@@ -134,7 +134,7 @@ func (j *Journal) checkStart(first storage.TxID) error {
 }
 
 // FinalizeLogSegment gives a segment its final name (Java Journal.finalizeLogSegment). The segment must end exactly at last. The end of the
-// open segment is known; any other segment is scanned. Unlike in Java, the whole file is synced before the rename. The call may be
+// open segment is known; any other segment is scanned. Unlike in Java, the transactions and the new name are durable. The call may be
 // repeated.
 func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) error {
 	defer j.arrivals.end(j.arrivals.begin())
@@ -165,7 +165,7 @@ func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) er
 			if err := checkRefinalize(j.dir.CurrentDir(), seg, last); err != nil {
 				return err
 			}
-			return j.dir.DeletePaxos(first)
+			return j.dir.DropObsoletePaxos(first)
 		}
 		if err := j.abandonUpgrade("the NameNode is finalizing segment " + first.String()); err != nil {
 			return err
@@ -184,7 +184,7 @@ func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) er
 			j.setHighest(first, last)
 		}
 		j.emit(SegmentFinalized{First: first, Last: last})
-		return j.dir.DeletePaxos(first)
+		return j.dir.DropObsoletePaxos(first)
 	})
 }
 

@@ -85,9 +85,9 @@ func (v View) read() (c Contents) {
 			c.Records = append(c.Records, RecordFile{r, err})
 		}
 	}
-	writer, _, writerErr := smallfile.ReadPersistentLong(v.fs, v.SegmentPath(WriterName))
-	promised, found, promisedErr := smallfile.ReadPersistentLong(v.fs, v.SegmentPath(PromisedName))
-	c.Writer, c.WriterErr, c.Promised, c.PromisedErr = Epoch(writer), writerErr, Epoch(promised), promisedErr
+	writer, _, writerErr := v.readEpoch(WriterName)
+	promised, found, promisedErr := v.readEpoch(PromisedName)
+	c.Writer, c.WriterErr, c.Promised, c.PromisedErr = writer, writerErr, promised, promisedErr
 	c.HasPromise = found || promisedErr != nil
 	vote, err := smallfile.Read(v.fs, v.Path(VoteName))
 	c.Marked, c.voteErr = err == nil && c.Writer == 0, unlessMissing(err)

@@ -95,8 +95,8 @@ type Dir struct {
 	// them yet. It is nil at all other times.
 	before *epochFiles
 
-	promised  smallfile.PersistentLong // last-promised-epoch
-	writer    smallfile.PersistentLong // last-writer-epoch
+	promised  epochFile                // last-promised-epoch
+	writer    epochFile                // last-writer-epoch
 	committed smallfile.BestEffortLong // committed-txid
 
 	segments  atomic.Pointer[[]Segment] // the index; see index.go
@@ -110,9 +110,11 @@ type Dir struct {
 	lastFinal string                    // name of the latest finalized segment in statuses; see setFinal
 	// paxosUnsynced is true if a recovery record was written or removed, but the sync of paxos/ failed.
 	paxosUnsynced bool
-	purges        []*Purging // the purges under way, the earliest first
-	urgent        bool       // the next segment is needed for a NameNode to become active, see Room
-	rewriting     *Rewrite   // the Rewrite under way, or nil
+	// droppedBelow is above the txid of each record that DropObsoletePaxos has removed since paxos/ was last synced, or 0.
+	droppedBelow TxID
+	purges       []*Purging // the purges under way, the earliest first
+	urgent       bool       // the next segment is needed for a NameNode to become active, see Room
+	rewriting    *Rewrite   // the Rewrite under way, or nil
 
 	nextSegment, nextWriter, nextCommitted *preparedFile // see prepared.go
 }

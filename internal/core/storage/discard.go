@@ -110,8 +110,10 @@ func (d *Dir) discardLeftovers(start TxID) error {
 			}
 		}
 	}
-	if err := d.settlePaxos(); err != nil { // an earlier attempt may have removed records and failed to sync paxos/
-		return err
+	if !d.paxosSynced() {
+		if err := d.syncPaxos(); err != nil {
+			return err
+		}
 	}
 	entries, err := d.readCurrent()
 	if err != nil {

@@ -4,7 +4,7 @@
 //	on disk                                                         handled by
 //	in_use.lock                                                     lock.go
 //	current/VERSION                                                 versionfile.go
-//	current/last-promised-epoch, last-writer-epoch, committed-txid  epochs.go, package smallfile
+//	current/last-promised-epoch, last-writer-epoch, committed-txid  epochs.go, epochfile.go, package smallfile
 //	current/edits_*                                                 index.go, segments.go, segmentwriter.go, package editlog
 //	current/edits_inprogress_N.epoch=E                              recoverydownload.go, draft.go
 //	current/gojn.renewed                                            rewrite.go

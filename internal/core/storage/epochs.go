@@ -17,16 +17,16 @@ import (
 // PromisedEpoch is the newest epoch that a writer was promised, 0 if none was. It returns an IOException if the writer's epoch or
 // the epoch of a recovery record is higher: those epochs were promised before, so one of the files is damaged.
 func (d *Dir) PromisedEpoch() (Epoch, error) {
-	afresh := !d.promised.Cached()
+	afresh := !d.promised.cached
 	if afresh {
-		d.writer.Uncache() // Both epochs are compared as their files have them now.
+		d.writer.cached = false // Both epochs are compared as their files have them now.
 	}
 	promised, err := d.epoch(&d.promised, func(before *epochFiles) int64 { return before.promised })
 	if err != nil {
 		return 0, err
 	}
 	if err := d.checkPromise(promised); err != nil {
-		d.promised.Uncache() // Each call reads the files again until the damaged file is repaired.
+		d.promised.cached = false // Each call reads the files again until the damaged file is repaired.
 		return 0, err
 	}
 	if afresh && d.vote.Withheld && d.before == nil { // An operator may have brought last-promised-epoch back.
@@ -52,12 +52,11 @@ func (d *Dir) WriterEpoch() (Epoch, error) {
 	return d.epoch(&d.writer, func(before *epochFiles) int64 { return before.writer })
 }
 
-func (d *Dir) epoch(f *smallfile.PersistentLong, old func(*epochFiles) int64) (Epoch, error) {
+func (d *Dir) epoch(f *epochFile, old func(*epochFiles) int64) (Epoch, error) {
 	if d.before != nil {
 		return Epoch(old(d.before)), nil
 	}
-	n, err := f.Get()
-	return Epoch(n), err
+	return f.get()
 }
 
 // SetWriterEpoch is SetPromisedEpoch for the writer's epoch. It also gives a withheld vote back, because the writer has a majority
@@ -87,14 +86,14 @@ func (d *Dir) persistCommitted() error {
 	return d.SyncCurrent()
 }
 
-func (d *Dir) setEpoch(f *smallfile.PersistentLong, e Epoch) error {
+func (d *Dir) setEpoch(f *epochFile, e Epoch) error {
 	if err := d.keepLock(); err != nil {
 		return err
 	}
 	if _, err := d.AbandonUpgrade(); err != nil {
 		return err
 	}
-	return f.Set(int64(e))
+	return f.set(e)
 }
 
 // remembered returns the epoch that is cached for the file PromisedName or WriterName, and false if none is.
@@ -103,11 +102,10 @@ func (d *Dir) remembered(name string) (Epoch, bool) {
 	if name == WriterName {
 		f = &d.writer
 	}
-	if !f.Cached() {
+	if !f.cached {
 		return 0, false
 	}
-	e, _ := f.Get() // A cached value has no error.
-	return Epoch(e), true
+	return f.value, true
 }
 
 // lowered reports whether the file of that name has a lower epoch than this process has read or written.
@@ -120,13 +118,13 @@ func (d *Dir) lowered(name string) bool {
 	return err == nil && found && Epoch(there) < own
 }
 
-// writeBack replaces a lowered epoch by the remembered epoch. It avoids PersistentLong.Write, which forgets the cached value if it fails.
+// writeBack replaces a lowered epoch by the remembered epoch. It avoids epochFile.replace, which forgets the cached value if it fails.
 func (d *Dir) writeBack(name string) error {
 	if !d.lowered(name) {
 		return nil
 	}
 	own, _ := d.remembered(name)
-	_, err := smallfile.Replace(d.fs, d.SegmentPath(name), smallfile.FormatLong(int64(own)))
+	_, err := smallfile.Replace(d.fs, d.SegmentPath(name), formatEpoch(own))
 	return err
 }
 
@@ -160,8 +158,8 @@ type epochFiles struct {
 
 // resetNumbers drops the cached epochs and the cached committed txid.
 func (d *Dir) resetNumbers() {
-	d.promised = smallfile.PersistentLong{FS: d.fs, Path: d.CurrentDir() + "/" + PromisedName}
-	d.writer = smallfile.PersistentLong{FS: withPrepared{d.fs, d.nextWriter}, Path: d.CurrentDir() + "/" + WriterName}
+	d.promised = epochFile{fs: d.fs, path: d.SegmentPath(PromisedName)}
+	d.writer = epochFile{fs: withPrepared{d.fs, d.nextWriter}, path: d.SegmentPath(WriterName)}
 	d.committed = smallfile.BestEffortLong{FS: withPrepared{d.fs, d.nextCommitted}, Path: d.CurrentDir() + "/" + CommittedName, Missing: int64(InvalidTxID)}
 }
 
@@ -223,8 +221,8 @@ func (d *Dir) raisePromise(from, to string) error {
 	if err != nil {
 		return err
 	}
-	f := smallfile.PersistentLong{FS: d.fs, Path: to + "/" + PromisedName}
-	old, found, err := smallfile.ReadPersistentLong(d.fs, f.Path)
+	name := to + "/" + PromisedName
+	old, found, err := smallfile.ReadPersistentLong(d.fs, name)
 	if err != nil || !found && made == 0 {
 		return err
 	}
@@ -233,7 +231,8 @@ func (d *Dir) raisePromise(from, to string) error {
 			return err
 		}
 	}
-	return f.Write(max(old, made))
+	_, err = smallfile.Replace(d.fs, name, smallfile.FormatLong(max(old, made)))
+	return err
 }
 
 // completeEpochs completes an upgrade in which a Java node died: Journal.doUpgrade copies the promised epoch, the writer's epoch

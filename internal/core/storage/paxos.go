@@ -202,7 +202,7 @@ func (d *Dir) DeletePaxos(first TxID) error {
 		return err
 	}
 	err := d.fs.Remove(d.PaxosPath(first))
-	if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced {
+	if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced && first >= d.droppedBelow {
 		return nil
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -210,6 +210,24 @@ func (d *Dir) DeletePaxos(first TxID) error {
 	}
 	return d.syncPaxos()
 }
+
+// DropObsoletePaxos is like DeletePaxos for a finalized segment, but does not sync the removal. A record that comes back after a power cut
+// is ignored as long as that segment exists, also by Java's node. Purge and Discard sync the removal before the segment can go, and so does
+// DeletePaxos for this or a lower txid.
+func (d *Dir) DropObsoletePaxos(first TxID) error {
+	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
+		return err
+	}
+	err := d.fs.Remove(d.PaxosPath(first))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	d.droppedBelow = max(d.droppedBelow, first+1)
+	return err
+}
+
+// paxosSynced reports whether all changes in paxos/ are durable.
+func (d *Dir) paxosSynced() bool { return !d.paxosUnsynced && d.droppedBelow == 0 }
 
 // settlePaxos repeats a failed sync of paxos/. It must be called before any decision that depends on a recovery record.
 func (d *Dir) settlePaxos() error {
@@ -224,6 +242,6 @@ func (d *Dir) syncPaxos() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil // without paxos/ there is nothing to sync
 	}
-	d.paxosUnsynced = err != nil
+	d.paxosUnsynced, d.droppedBelow = err != nil, 0
 	return err
 }

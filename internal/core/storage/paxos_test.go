@@ -194,3 +194,27 @@ func TestRecordsOnAFailingDisk(t *testing.T) {
 	d.disk.Remove("current/paxos")
 	st.Must(t, d.DeletePaxos(7))
 }
+
+// TestDroppedRecordStaysAway: the removal of a finalized segment's record costs no sync. It is durable before the segment can go, and
+// before another segment starts at or below its txid.
+func TestDroppedRecordStaysAway(t *testing.T) {
+	for name, tc := range map[string]struct {
+		next      func(*storage.Dir) error
+		comesBack bool
+	}{
+		"a later segment":    {func(d *storage.Dir) error { return d.DeletePaxos(10) }, true},
+		"the same segment":   {func(d *storage.Dir) error { return d.DeletePaxos(7) }, false},
+		"an earlier segment": {func(d *storage.Dir) error { return d.DeletePaxos(4) }, false},
+		"a discard":          {func(d *storage.Dir) error { return errorOfPair(d.Discard(7)) }, false},
+		"a purge":            {func(d *storage.Dir) error { return errorOfPair(d.Purge(10, storage.InvalidTxID)) }, false},
+	} {
+		mem := st.Formatted(t).DurableCopy()
+		d := st.MustOpen(t, mem)
+		st.Must(t, d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 1}))
+		st.Finalize(t, d, 7, 9)
+		st.Must(t, errors.Join(d.DropObsoletePaxos(7), tc.next(d)))
+		if back := st.Exists(t, mem.CrashClone(nil), d.PaxosPath(7)); back != tc.comesBack || st.Exists(t, mem, d.PaxosPath(7)) {
+			t.Errorf("%s: the record is back after a power cut: %t", name, back)
+		}
+	}
+}

@@ -9,14 +9,14 @@ import (
 
 	"gojn/internal/base/inode"
 	"gojn/internal/base/longlock"
-	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
 
-// A NameNode gives startLogSegment 20 seconds. The call needs up to two new files, last-writer-epoch and the segment, and each file needs a
-// sync of its content and then a sync of the directory. So the contents are written and synced beforehand, outside current/, and the call
-// only renames the files, in the usual order. A prepared file has no effect until it is renamed. If no file was prepared, the call creates
-// the file itself. A journal's first committed txid may come with that call too, and needs a third file.
+// A NameNode gives startLogSegment 20 seconds. The call needs a new file for the segment, and another for last-writer-epoch if that cannot
+// be overwritten. Each file needs a sync of its content and then a sync of the directory. So the contents are written and synced
+// beforehand, outside current/, and the call only renames the files, in the usual order. A prepared file has no effect until it is renamed.
+// If no file was prepared, the call creates the file itself. A journal's first committed txid may come with that call too, and needs a
+// third file.
 
 // preparedDirName is the directory of the prepared files, beside current/. Only the node's user may enter it, because anyone who opened the
 // prepared segment could later read the edits through that descriptor.
@@ -157,8 +157,11 @@ func (d *Dir) RoomToPrepare() bool {
 // from any goroutine.
 func (d *Dir) PrepareSegment(layout int32) { d.nextSegment.prepare(firstBlock(layout)[:d.o.padding()]) }
 
+// WriterEpochNeedsFile reports whether SetWriterEpoch(e) would have to replace last-writer-epoch, as when the number gains a digit.
+func (d *Dir) WriterEpochNeedsFile(e Epoch) bool { return !d.writer.canOverwrite(e) }
+
 // PrepareWriterEpoch prepares the file for SetWriterEpoch(e), which then needs one sync less. It may be called from any goroutine.
-func (d *Dir) PrepareWriterEpoch(e Epoch) { d.nextWriter.prepare(smallfile.FormatLong(int64(e))) }
+func (d *Dir) PrepareWriterEpoch(e Epoch) { d.nextWriter.prepare(formatEpoch(e)) }
 
 // PrepareCommitted prepares the file for a journal's first SetCommitted, which then needs no sync. It may be called from any goroutine.
 func (d *Dir) PrepareCommitted() { d.nextCommitted.prepare(committedBytes(InvalidTxID)) }

@@ -289,7 +289,7 @@ func (d *Dir) purgePaxos(r *PurgeResult, keep TxID) error {
 		}
 		r.Deleted = append(r.Deleted, name)
 	}
-	if !touched && !d.paxosUnsynced {
+	if !touched && d.paxosSynced() {
 		return nil
 	}
 	return d.syncPaxos()

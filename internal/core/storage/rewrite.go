@@ -24,9 +24,9 @@ const (
 // that anything is wrong with the segment.
 var ErrRewriteStopped = errors.New("the rewrite of the segment was stopped")
 
-// A Rewrite makes a segment verified. It copies the file byte for byte as the page cache shows it, syncs and scans the copy, and renames the
-// copy over the segment. If the disk has no space or inode for a copy, it overwrites the file in place with the same bytes. A Dir has one
-// Rewrite at a time.
+// A Rewrite makes a segment verified. It copies the file as the page cache shows it, syncs and scans the copy, and renames the copy over the
+// segment. If the disk has no space or inode for a copy, it overwrites the file in place with the same bytes. A Dir has one Rewrite at a
+// time.
 type Rewrite struct {
 	Segment
 	d         *Dir
@@ -90,7 +90,7 @@ func (r *Rewrite) Run() {
 	}
 	if r.target != nil {
 		if r.err = writeDurably(r.target, r.source, r.info.Size(), &r.stopped); r.err == nil {
-			r.found, r.err = scanOpen(r.target) // scan the copy: the kernel may evict the source's pages at any time
+			r.found, r.err = scanAndTerminate(r.target) // scan the copy: the kernel may evict the source's pages at any time
 		}
 		if !vfs.NoSpace(r.err) {
 			r.err = errors.Join(r.err, r.target.Close())
@@ -102,6 +102,25 @@ func (r *Rewrite) Run() {
 	}
 	r.found, r.err = r.d.rewriteInPlace(r.d.SegmentPath(r.Name), &r.stopped)
 	r.info = r.found.info
+}
+
+// scanAndTerminate scans a segment, and makes sure that its padding begins with 0xFF. A power cut can leave zeros there, which Hadoop 2.7's
+// JournalNode reads as transactions, also in a copy that it downloads for a recovery. The byte needs no sync, because the next process
+// rewrites the segment again.
+func scanAndTerminate(f vfs.File) (scanned, error) {
+	found, err := scanOpen(f)
+	if err != nil || found.Tail != editlog.TailClean || found.EndOffset >= found.info.Size() {
+		return found, err
+	}
+	var first [1]byte
+	if _, err := f.ReadAt(first[:], found.EndOffset); err != nil || first[0] == editlog.OpInvalid {
+		return found, err
+	}
+	if _, err := f.WriteAt(padding[:1], found.EndOffset); err != nil {
+		return found, err
+	}
+	found.info, err = f.Stat()
+	return found, err
 }
 
 // EndRewrite installs the copy, unless the segment's file has changed, and returns the same results as Scan. After an error the segment's
@@ -125,7 +144,7 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 		return r.found.Scan, nil
 	}
 	if r.target != nil {
-		why := OnProof("the file is an identical, synced copy of the segment that it replaces").AsRoutine()
+		why := OnProof("the file is a synced copy of the segment that it replaces").AsRoutine()
 		rename := func() error {
 			if d.rewriting != r { // d.change calls settle first, which may have rewritten another segment
 				return ErrRewriteStopped

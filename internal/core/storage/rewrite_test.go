@@ -93,3 +93,17 @@ func TestLaterRewriteStopsTheEarlier(t *testing.T) {
 	_, err = d.EndRewrite(last)
 	d.wantErr(err, storage.ErrRewriteStopped)
 }
+
+// TestRewriteTerminatesSegment: zeros after the last transaction get a terminator, and no other byte changes.
+func TestRewriteTerminatesSegment(t *testing.T) {
+	for _, name := range []string{st.InProgress(7), st.Finalized(7, 9)} {
+		for tail, want := range map[string]string{"\x00\x00\xff": "\xff\x00\xff", "\xff\x00": "\xff\x00", "\x00\x07": "\x00\x07", "": ""} {
+			disk := st.Formatted(t).Remove(st.InProgress(7)).Put(name, st.SegmentFile(7, 9)+tail)
+			mem := disk.DurableCopy()
+			_, _, _, err := st.MustOpen(t, mem).LatestSegment()
+			if got := st.ReadFrom(t, mem, disk.Path(name)); err != nil || got != st.SegmentFile(7, 9)+want {
+				t.Errorf("%s with the tail %q ends in %q: %v", name, tail, got[len(got)-len(tail):], err)
+			}
+		}
+	}
+}

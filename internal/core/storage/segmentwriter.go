@@ -233,9 +233,10 @@ type syncError struct{ cause error }
 func (e *syncError) Error() string   { return e.cause.Error() }
 func (e *syncError) Unwrap() []error { return []error{ErrSyncFailed, e.cause} }
 
-// Close cuts the padding off, syncs the file and closes it (EditLogFileOutputStream.close, which does not sync). The caller may then rename
-// the file; see Dir.Finalize. If the padding cannot be cut off, or an earlier call has failed, Close acts like Abort and returns an error
-// that wraps the original failure. Unless that error wraps ErrSyncFailed, the bytes below Offset are durable.
+// Close makes the batches durable, cuts the padding off and closes the file (EditLogFileOutputStream.close). The caller may then rename
+// the file; see Dir.Finalize. The truncation is not synced, so a power cut may bring the padding back, also behind some zeros. If the padding
+// cannot be cut off, or an earlier call has failed, Close acts like Abort and returns an error that wraps the original failure. Unless that
+// error wraps ErrSyncFailed, the bytes below Offset are durable.
 func (w *SegmentWriter) Close() error {
 	if w.closed {
 		return w.usable()
@@ -246,14 +247,10 @@ func (w *SegmentWriter) Close() error {
 	if err := w.checkSize(); err != nil {
 		return errors.Join(err, w.Abort())
 	}
-	if err := w.alterer.alter(onFinalize, cutting(w.file, w.Offset())); err != nil {
-		return errors.Join(err, w.Abort())
+	if err := w.sync(); err != nil {
+		return errors.Join(err, w.close())
 	}
-	if err := w.file.Sync(); err != nil {
-		return errors.Join(w.syncFailed(err), w.close())
-	}
-	w.synced.Store(w.Offset())
-	return w.close()
+	return errors.Join(w.alterer.alter(onFinalize, cutting(w.file, w.Offset())), w.close())
 }
 
 // checkSize returns an error if the file has become shorter than Offset. Truncating such a file to Offset would fill it up with zeros.

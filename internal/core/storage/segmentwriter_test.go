@@ -91,8 +91,8 @@ var errInjected = errors.New("injected")
 // TestSegmentOperations: a batch is one write and one fdatasync, or one write alone with O_DSYNC.
 func TestSegmentOperations(t *testing.T) {
 	for synced, want := range map[bool]string{
-		false: "open writeat syncdata syncdir | writeat syncdata | | writeat writeat syncdata | fstat truncate sync close",
-		true:  "open writeat syncdata syncdir | writeat | | writeat writeat | fstat truncate sync close",
+		false: "open writeat syncdata syncdir | writeat syncdata | | writeat writeat syncdata | fstat truncate close",
+		true:  "open writeat syncdata syncdir | writeat | | writeat writeat | fstat truncate close",
 	} {
 		r := &tracer{}
 		w := createSegment(t, vfs.Inject(emptyCurrent(t), r.hook), st.CurrentDir, 1, synced)

@@ -154,6 +154,7 @@ func (d *Dir) reload() error {
 	d.resetNumbers()
 	d.forgetUnindexed()
 	d.unsettled, d.unsynced, d.paxosUnsynced, d.before, d.suspicion = false, false, false, nil, nil
+	d.droppedBelow = 0
 	d.state, d.info, d.vote = NotFormatted, StorageInfo{}, Vote{}
 	d.arrived, d.unlisted, d.vanished, d.disputes = nil, nil, nil, nil
 
@@ -237,6 +238,8 @@ func (d *Dir) loadNormal() (err error) {
 	if err := d.completeEpochs(); err != nil {
 		return err
 	}
+	d.promised.rewrite()
+	d.writer.rewrite()
 	if d.vote, err = d.loadVote(); err != nil {
 		return err
 	}

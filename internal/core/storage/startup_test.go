@@ -450,8 +450,10 @@ func version(d *st.Disk) string {
 	return strings.Replace(d.Read("current/VERSION"), "-63", "-67", 1)
 }
 
-// leftoverRemovals matches the removals of temporary directories, whose errors the Dir ignores when it loads the journal.
-const leftoverRemovals = "removeall (formatted|current|finalized.tmp).tmp"
+// ignoredByLoad matches the operations whose errors the Dir ignores when it loads the journal: the removals of temporary directories, and
+// the rewrite of the epoch files. TestEpochIsDurableBeforeItIsUsed covers a failed rewrite.
+const ignoredByLoad = "removeall (formatted|current|finalized.tmp).tmp|" +
+	"(open|readat|writeat|syncdata|fstat|close) current/last-(promised|writer)-epoch"
 
 // TestRereadingReportsEachFailure: if reloading the directory fails, here during AbandonUpgrade, the error is returned and no partially
 // loaded state remains.
@@ -462,7 +464,7 @@ func TestRereadingReportsEachFailure(t *testing.T) {
 			return errors.Join(d.PreUpgrade(), d.SetCommitted(9))
 		},
 		run:      func(d *spiedDir) error { _, err := d.AbandonUpgrade(); return err },
-		harmless: leftoverRemovals,
+		harmless: ignoredByLoad,
 		after: func(d *spiedDir, failed string, _ error) {
 			if d.Problem() != nil && (len(d.Segments()) > 0 || d.Info() != storage.StorageInfo{} || d.added.loaded || d.added.putIn.loaded) {
 				t.Errorf("%s has failed, and left %v, %v, %+v", failed, d.Segments(), d.Info(), d.added)

@@ -41,7 +41,7 @@ func TestOrderOfSyncs(t *testing.T) {
 			w := written(d)
 			st.Must(t, w.Close())
 			return d.Finalize(find(d, 10), 10)
-		}, roll("truncate "+next, "sync "+next, "rename "+next+" "+st.Finalized(10, 10), "syncdir current")},
+		}, roll("syncdata "+next, "truncate "+next, "rename "+next+" "+st.Finalized(10, 10), "syncdir current")},
 		{"finalize after an abort", func(d *storage.Dir) error {
 			w := written(d)
 			st.Must(t, w.Abort())
@@ -51,7 +51,7 @@ func TestOrderOfSyncs(t *testing.T) {
 			w := written(d)
 			st.Must(t, w.Close())
 			return d.Finalize(find(d, 7), 9)
-		}, roll(slices.Concat([]string{"truncate " + next, "sync " + next}, copied, []string{"rename " + seg + " " + fin, "syncdir current"})...)},
+		}, roll(slices.Concat([]string{"syncdata " + next, "truncate " + next}, copied, []string{"rename " + seg + " " + fin, "syncdir current"})...)},
 		{"set aside", func(d *storage.Dir) error { return d.SetAside(find(d, 7), ".stale") },
 			[]string{"rename " + seg + " " + seg + ".stale", "syncdir current"}},
 		{"set aside as empty", func(d *storage.Dir) error { return d.SetAside(find(d, 7), ".empty") },
@@ -82,7 +82,8 @@ func TestOrderOfSyncs(t *testing.T) {
 				"rename " + fresh + "VERSION.tmp " + fresh + "VERSION", "syncdir formatted.tmp",
 				"rename current current.tmp", "rename formatted.tmp current",
 				"syncdir .", "syncdir current", "syncdir current/paxos",
-				"removeall formatted.tmp", "removeall current.tmp", "removeall finalized.tmp.tmp"}},
+				"removeall formatted.tmp", "removeall current.tmp", "removeall finalized.tmp.tmp",
+				"writeat " + cur + "last-promised-epoch", "syncdata " + cur + "last-promised-epoch"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) { st.CoreRig.WantOrder(t, tt.run, tt.want) })

@@ -324,7 +324,7 @@ func TestUpgradeStepsReportEachFailure(t *testing.T) {
 		}
 	}}.failEach(t)
 	upgrade := func(d *spiedDir) error { return d.Upgrade(st.UpgradedInfo) }
-	spiedCall{before: (*spiedDir).PreUpgrade, run: upgrade, harmless: leftoverRemovals, after: func(d *spiedDir, failed string, _ error) {
+	spiedCall{before: (*spiedDir).PreUpgrade, run: upgrade, harmless: ignoredByLoad, after: func(d *spiedDir, failed string, _ error) {
 		if !d.MidUpgrade() {
 			return
 		}
@@ -342,7 +342,7 @@ func TestUpgradeKeepsNewerCommittedTxID(t *testing.T) {
 	spiedCall{
 		before:   func(d *spiedDir) error { return errors.Join(d.PreUpgrade(), d.SetCommitted(9)) },
 		run:      func(d *spiedDir) error { return d.Upgrade(st.UpgradedInfo) },
-		harmless: leftoverRemovals,
+		harmless: ignoredByLoad,
 		after: func(d *spiedDir, failed string, _ error) {
 			if strings.HasSuffix(failed, " current/committed-txid") && !strings.HasPrefix(failed, "stat") {
 				st.Must(t, d.Upgrade(st.UpgradedInfo))

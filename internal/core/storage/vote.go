@@ -64,10 +64,8 @@ func (d *Dir) NoticeVote() {
 	if !d.steady() || d.vote.Withheld {
 		return
 	}
-	if d.writer.Cached() { // an uncached Get might write last-writer-epoch, so that case is left to readVote
-		if writer, _ := d.writer.Get(); writer > 0 {
-			return
-		}
+	if writer, _ := d.remembered(WriterName); writer > 0 {
+		return
 	}
 	if there, _ := Exists(d.data, d.Path(VoteName)); there { // if the file cannot be read, the next start reports the error
 		if vote, _, err := d.readVote(); err == nil && vote.Withheld {
@@ -109,7 +107,7 @@ func (d *Dir) withhold() error {
 	if err := d.keepLock(); err != nil {
 		return err
 	}
-	if there, err := Exists(d.fs, d.promised.Path); err != nil || there {
+	if there, err := Exists(d.fs, d.promised.path); err != nil || there {
 		return err // gojn.vote was already written before an earlier promise
 	}
 	return d.markWithheld()
@@ -146,7 +144,7 @@ func (d *Dir) GrantVote(note string) error {
 
 // WriteVote is like Dir.GrantVote, but works on a directory that is not open as a Dir.
 func (f Files) WriteVote(note string) error {
-	return f.grantVote(strings.Map(printable, note), &smallfile.PersistentLong{FS: f.fs, Path: f.SegmentPath(PromisedName)})
+	return f.grantVote(strings.Map(printable, note), &epochFile{fs: f.fs, path: f.SegmentPath(PromisedName)})
 }
 
 // WriteNoVote withholds the vote of a directory that is not open as a Dir, for as long as the directory has no writer's epoch. If forgot is
@@ -162,16 +160,16 @@ func (f Files) WriteNoVote(forgot bool, known Epoch) error {
 
 // grantVote records the note in gojn.vote, or removes that file if the note is empty. A missing last-promised-epoch is created only after
 // the note is written, because creating it restores the vote.
-func (f Files) grantVote(note string, promise *smallfile.PersistentLong) error {
+func (f Files) grantVote(note string, promise *epochFile) error {
 	name := f.Path(VoteName)
 	if note != "" {
 		if _, err := smallfile.Replace(f.fs, name, []byte(voteGranted+" "+note+"\n")); err != nil {
 			return err
 		}
 	}
-	promised, err := Exists(f.fs, promise.Path)
+	promised, err := Exists(f.fs, promise.path)
 	if err == nil && !promised {
-		err = promise.Write(0)
+		err = promise.replace(0)
 	}
 	if err != nil || note != "" {
 		return err

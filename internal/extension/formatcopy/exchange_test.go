@@ -158,7 +158,8 @@ func TestOrderOfSyncsInAnExchange(t *testing.T) {
 			"rename previous " + kept + "/previous", "rename gojn.vote " + kept + "/gojn.vote", "syncdir " + kept, "syncdir .",
 			"rename formatted.tmp current",
 			"syncdir .", "syncdir current", "syncdir current/paxos",
-			"removeall formatted.tmp", "removeall current.tmp", "removeall finalized.tmp.tmp"})
+			"removeall formatted.tmp", "removeall current.tmp", "removeall finalized.tmp.tmp",
+			"writeat current/last-promised-epoch", "syncdata current/last-promised-epoch"})
 }
 
 // TestPreviousGoesWithTheCopy: a forced format moves previous/ into the copy, so that the new journal cannot inherit

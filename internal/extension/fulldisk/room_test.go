@@ -25,7 +25,7 @@ import (
 const reservePath = st.RootDir + "/gojn.reserve"
 
 // TestPromisesOnAFullDisk: on a full disk, edits are refused, but promises succeed until the reserve is used up. Once
-// there is space, the reserve is refilled before a segment starts.
+// there is space, the reserve is refilled before a segment starts. Each epoch has one more digit, so that it needs a new file.
 func TestPromisesOnAFullDisk(t *testing.T) {
 	for _, short := range []error{syscall.ENOSPC, syscall.EDQUOT} {
 		mem := st.Formatted(t).DurableCopy()
@@ -35,8 +35,10 @@ func TestPromisesOnAFullDisk(t *testing.T) {
 		mem.SetSpace(bytes, inodes+100, short)
 
 		st.Must(t, d.SetPromisedEpoch(6))
+		dirtest.WantReserveLeft(t, "a promise in place", d, 4*dirtest.ReserveChunk, false)
+		st.Must(t, d.SetPromisedEpoch(10))
 		dirtest.WantReserveLeft(t, "a promise", d, 3*dirtest.ReserveChunk, true)
-		st.Must(t, d.SetWriterEpoch(6))
+		st.Must(t, d.SetWriterEpoch(10))
 		st.Must(t, d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 6}))
 		dirtest.WantReserveLeft(t, "more of them", d, 3*dirtest.ReserveChunk, true)
 
@@ -50,15 +52,15 @@ func TestPromisesOnAFullDisk(t *testing.T) {
 			t.Errorf("an upgrade: %v", err)
 		}
 		// Another process takes what was given back, each time.
-		promises := 0
-		for e := storage.Epoch(7); d.SetPromisedEpoch(e) == nil; e++ {
-			promises++
+		promises, promised := 0, storage.Epoch(10)
+		for d.SetPromisedEpoch(10*promised) == nil {
+			promises, promised = promises+1, 10*promised
 			fillUp(t, mem, promises)
 		}
 		if promises < 3 {
 			t.Errorf("only %d more promises", promises)
 		}
-		wantPromise(t, mem, storage.Epoch(6+promises))
+		wantPromise(t, mem, promised)
 
 		mem.SetSpace(st.AmpleSpace, 100, short)
 		w := st.StartSegment(t, d.Dir, 20)
@@ -126,7 +128,7 @@ func TestSegmentWaitsForReserve(t *testing.T) {
 	d := dirtest.OpenReserved(t, mem, dirtest.SmallReserve)
 	w := st.StartSegment(t, d.Dir, 10)
 	st.LimitFreeSpace(mem, 0, 100)
-	st.Must(t, d.SetPromisedEpoch(6))
+	st.Must(t, d.SetPromisedEpoch(10)) // A longer number needs a new file.
 	dirtest.WantReserveLeft(t, "a promise", d, 3*dirtest.ReserveChunk, true)
 	st.LimitFreeSpace(mem, dirtest.ReserveChunk, 100)
 	st.Must(t, w.Append(frame.Range(10, 11))) // into what it has
@@ -139,7 +141,7 @@ func TestSegmentWaitsForReserve(t *testing.T) {
 	st.RemoveSpaceLimit(mem)
 	w = st.StartSegment(t, d.Dir, 20)
 	st.LimitFreeSpace(mem, 0, 100)
-	st.Must(t, d.SetPromisedEpoch(7))
+	st.Must(t, d.SetPromisedEpoch(100))
 	dirtest.WantReserveLeft(t, "a second promise", d, 3*dirtest.ReserveChunk, true)
 	st.RemoveSpaceLimit(mem)
 	st.Must(t, w.Append(make([]byte, 1<<20)))

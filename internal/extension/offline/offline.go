@@ -175,11 +175,13 @@ func (r *Dir) Wipe(forgot bool, known storage.Epoch) error {
 	return nil
 }
 
-// SetPromise writes e to last-promised-epoch, unless the file already contains an equal or higher epoch.
+// SetPromise durably raises last-promised-epoch to at least e.
 func (r *Dir) SetPromise(e storage.Epoch) error {
-	old, found, err := smallfile.ReadPersistentLong(r.files.FS(), r.files.SegmentPath(storage.PromisedName))
-	if err == nil && found && storage.Epoch(old) >= e {
-		return nil
+	name := r.files.SegmentPath(storage.PromisedName)
+	old, found, err := smallfile.ReadPersistentLong(r.files.FS(), name)
+	if err == nil && found && storage.Epoch(old) >= e { // The node may have been killed before it synced that epoch.
+		_, err = smallfile.Replace(r.files.FS(), name, smallfile.FormatLong(old))
+		return err
 	}
 	return r.replace(storage.PromisedName, smallfile.FormatLong(int64(e)))
 }

@@ -96,7 +96,8 @@ func TestInstallDuringAnUpgrade(t *testing.T) {
 	st.Must(t, r.Close())
 }
 
-// TestSetPromise: SetPromise replaces last-promised-epoch only if it is lower, corrupt, or missing.
+// TestSetPromise: SetPromise changes last-promised-epoch only if it is lower, corrupt, or missing. The result is durable, even if the
+// node was killed before it synced the file.
 func TestSetPromise(t *testing.T) {
 	const name = "current/last-promised-epoch"
 	for old, want := range map[string]string{"4\n": "5\n", "5\n": "5\n", "6\n": "6\n", "x": "5\n", "none": "0\n"} {
@@ -104,9 +105,14 @@ func TestSetPromise(t *testing.T) {
 		if old == "none" {
 			disk, epoch = disk.Remove(name), 0
 		}
-		r := offline.WithoutLock(storage.FilesOf(disk.Mem, st.RootDir), st.FixedNow())
+		mem := disk.DurableCopy()
+		if old == "6\n" {
+			st.WriteTo(t, mem, disk.Path(name), []byte("7\n"))
+			old, want = "7\n", "7\n"
+		}
+		r := offline.WithoutLock(storage.FilesOf(mem, st.RootDir), st.FixedNow())
 		st.Must(t, r.SetPromise(epoch))
-		if got := st.ReadFrom(t, disk.Mem, disk.Path(name)); got != want || old == want && r.Kept() != "" {
+		if got := st.ReadFrom(t, mem.CrashClone(nil), disk.Path(name)); got != want || old == want && r.Kept() != "" {
 			t.Errorf("%q has become %q, and is kept in %q", old, got, r.Kept())
 		}
 	}

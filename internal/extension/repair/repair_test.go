@@ -323,8 +323,10 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 		c := newCluster(t, disk{}, off, off)
 		a := c.all[0]
 		must(t, a.StartLogSegment(a.info(), 1, layout))
-		must(t, a.Write(a.info(), writes(1, 1, 3)))
-		a.hook = (&failing{Armed: true, Match: func(op vfs.Op) bool { return op.Kind == "sync" }}).Hook
+		lagging := a.info()
+		lagging.Committed, lagging.HasCommitted = 3, true
+		must(t, a.Write(lagging, writes(1, 1, 3)))
+		a.hook = (&failing{Armed: true, Match: func(op vfs.Op) bool { return op.Kind == "syncdata" }}).Hook
 		_ = a.FinalizeLogSegment(a.info(), 1, 3)
 		wantBad(t, a.Journal, openFile, journal.Unverified)
 		a.hook = func(op vfs.Op) error {
