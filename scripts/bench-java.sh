@@ -26,7 +26,7 @@ elif [ -z "${1:-}" ]; then
 fi
 case "${BENCH_FS:-ext4}" in
 ext4) mkfs=(mkfs.ext4 -q -E 'nodiscard,lazy_itable_init=0,lazy_journal_init=0') ;;
-xfs) mkfs=(mkfs.xfs -q -K) ;;
+xfs) mkfs=(mkfs.xfs -q -K) flags+=(-slow-xfs) ;;
 *)
   echo "BENCH_FS is '$BENCH_FS'; it must be ext4 or xfs" >&2
   exit 2

@@ -8,10 +8,10 @@
 //     (caller.go). standby.go adds a reader that tails the edits.
 //   - client.go makes calls through Hadoop's own client, some of them on the files from fixture.go.
 //   - workload.go defines the writes that both clients time on one node.
-//   - namenode.go times file operations on real NameNodes.
+//   - namenode.go times mkdirs on real NameNodes.
 //   - processes.go measures startup time and memory.
 //   - idle.go measures idle nodes, whose connections are counted by connections.go.
-//   - slow.go times rolls, failovers and restarts on a slow disk.
+//   - slow.go times rolls, failovers and restarts on a slow disk, and counts its flushes.
 //
 // run.go alternates the sides and collects one value per round and quantity. process.go reads CPU and memory usage, and
 // syncs.go counts syncs in a separate, untimed pass. stats.go computes medians and ratios, and verdict.go decides which

@@ -19,6 +19,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/slowdisk"
+	"gojn/internal/base/shell"
 )
 
 // javaFlags holds the JVM flags for the Java JournalNodes and the NameNodes. It sets a typical heap size; Hadoop's
@@ -30,6 +31,7 @@ type options struct {
 	quick, check bool
 	write        string
 	dirs         string
+	slowXFS      bool
 	minimal      string
 	only         string
 	binary       string
@@ -42,6 +44,7 @@ func main() {
 	flag.BoolVar(&o.check, "check", false, "end with an error if ours is slower than Java's beyond the noise")
 	flag.StringVar(&o.write, "write", "", "put the report between the marks of this document")
 	flag.StringVar(&o.dirs, "dirs", "", "measure below these three directories, with commas, each on a file system of its own")
+	flag.BoolVar(&o.slowXFS, "slow-xfs", false, "put XFS on the slow disk, instead of ext4")
 	flag.StringVar(&o.minimal, "minimal", "", "be the minimal server, in this directory")
 	flag.StringVar(&o.only, "only", "", "only the scenarios whose name this regular expression matches")
 	flag.StringVar(&o.binary, "binary", "", "our journalnode (default: it is built)")
@@ -98,6 +101,9 @@ func run(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
+	if o.binary, err = withTimerSlack(o.binary, disks[0]); err != nil {
+		return err
+	}
 	r, err := measure(ctx, o, disks, install)
 	if err != nil {
 		return err
@@ -114,6 +120,13 @@ func run(ctx context.Context, o options) (err error) {
 	return nil
 }
 
+// withTimerSlack returns a script in dir that runs gojn with the TimerSlackNSec of its systemd unit.
+func withTimerSlack(binary, dir string) (script string, err error) {
+	script = filepath.Join(dir, "as-in-unit")
+	text := "#!/bin/sh -e\necho 1000000 >/proc/self/timerslack_ns\nexec " + shell.Quote(binary) + ` "$@"` + "\n"
+	return script, os.WriteFile(script, []byte(text), 0o755)
+}
+
 // measure sets up the sides, runs the selected scenarios, and stops all processes that they started.
 func measure(ctx context.Context, o options, disks []string, install *hadoop.Installation) (r report, err error) {
 	only, err := regexp.Compile(o.only)
@@ -127,6 +140,10 @@ func measure(ctx context.Context, o options, disks []string, install *hadoop.Ins
 			err = errors.Join(err, end())
 		}
 	}()
+	b.slowDisk = slowdisk.Layout{Size: 2 << 30, Mkfs: slowdisk.Ext4()}
+	if o.slowXFS {
+		b.slowDisk.Mkfs = []string{"mkfs.xfs", "-q", "-f", "-K"}
+	}
 	if o.quick {
 		b.scale = quick
 	}

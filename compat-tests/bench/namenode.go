@@ -20,35 +20,93 @@ const nameNodePrefix = "NameNode, "
 // operations together.
 const maxNameNodeClients = 32
 
+// turnsPerRound is how often the two clusters alternate within a round. Short turns expose both to the same noise.
+const turnsPerRound = 10
+
 // nameNodeScenarios returns the scenarios that run an active and a standby NameNode on three JournalNodes. They show
 // the effect on a whole cluster.
 func nameNodeScenarios(s scale) []scenario {
 	var list []scenario
-	for _, n := range []struct{ clients, calls int }{{1, s.calls / 8}, {maxNameNodeClients, s.calls / 5}} {
-		who := "1 client"
-		if n.clients > 1 {
-			who = fmt.Sprintf("%d clients", n.clients)
-		}
+	for _, load := range []struct {
+		name           string
+		clients, calls int // calls is the number of calls of each client in a turn
+	}{{"1 client", 1, 60}, {fmt.Sprint(maxNameNodeClients, " clients"), maxNameNodeClients, 20}} {
+		done := 0
 		list = append(list, scenario{
-			name: nameNodePrefix + who, group: nameNodes, concurrency: n.clients, rounds: s.rounds, warmupRounds: 1,
-			round: func(ctx context.Context, _ *bench, on *side) (values, error) {
-				if on.haCluster.NameNodes[0].Process == nil {
-					if err := startHACluster(ctx, on.haCluster); err != nil {
-						return nil, err
-					}
-					if _, err := on.runFileWorkload(ctx, maxNameNodeClients, s.warmupOps/maxNameNodeClients); err != nil {
-						return nil, err
-					}
-				}
-				t, err := on.runFileWorkload(ctx, n.clients, max(n.calls, p99Calls))
-				if err != nil {
+			name: nameNodePrefix + load.name, group: nameNodes, concurrency: load.clients, rounds: s.nameNodeRounds,
+			jointRound: func(ctx context.Context, b *bench) (map[hadoop.Kind]values, error) {
+				swap := done%s.nameNodeRounds == s.nameNodeRounds/2
+				done++
+				if err := b.prepareNameNodes(ctx, swap); err != nil {
 					return nil, err
 				}
-				return t.values(0), nil
+				return b.takeTurns(ctx, load.clients, load.calls)
 			},
 		})
 	}
 	return list
+}
+
+// prepareNameNodes starts the clusters if necessary. If swap is set, the two sides exchange their NameNodes, because one
+// JVM is often a few percent faster than its twin. New processes are warmed up.
+func (b *bench) prepareNameNodes(ctx context.Context, swap bool) error {
+	running := b.gojn.haCluster.NameNodes[0].Process != nil
+	if running && !swap {
+		return nil
+	}
+	prepare := func(s *side) error { return startHACluster(ctx, s.haCluster) }
+	if running {
+		b.gojn.haCluster, b.java.haCluster = b.java.haCluster, b.gojn.haCluster
+		prepare = func(s *side) error { return replaceJournalNodes(ctx, s.haCluster, s.kind) }
+	}
+	for _, s := range b.sides() {
+		if err := prepare(s); err != nil {
+			return err
+		}
+		if _, _, err := b.makeDirectories(ctx, s, maxNameNodeClients, b.scale.warmupOps/maxNameNodeClients); err != nil {
+			return err
+		}
+		// Each call of a single client is a batch. Java's JournalNode needs that many before it is compiled.
+		if _, _, err := b.makeDirectories(ctx, s, 1, b.scale.warmupOps/3); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replaceJournalNodes restarts all JournalNodes of a running cluster as the given kind.
+func replaceJournalNodes(ctx context.Context, pair *hadoop.Cluster, kind hadoop.Kind) error {
+	active, journals := pair.NameNodes[0], nodes(pair.Journals)
+	if err := errors.Join(active.TransitionTo(ctx, "Standby"), journals.stop()); err != nil {
+		return err
+	}
+	for _, j := range journals {
+		j.Kind = kind
+	}
+	if err := journals.start(ctx); err != nil {
+		return err
+	}
+	return active.TransitionTo(ctx, "Active")
+}
+
+// takeTurns runs one round on both sides.
+func (b *bench) takeTurns(ctx context.Context, clients, calls int) (map[hadoop.Kind]values, error) {
+	timings, used := map[*side]timing{}, map[*side]time.Duration{}
+	for turn := range turnsPerRound {
+		for _, s := range order(b.sides(), turn) {
+			t, cpu, err := b.makeDirectories(ctx, s, clients, calls)
+			if err != nil {
+				return nil, err
+			}
+			timings[s] = timing{Wall: timings[s].Wall + t.Wall, Calls: append(timings[s].Calls, t.Calls...)}
+			used[s] += cpu
+		}
+	}
+	results := map[hadoop.Kind]values{}
+	for s, t := range timings {
+		results[s.kind] = t.values(used[s])
+	}
+	return results, nil
 }
 
 // newHACluster configures a separate cluster of two NameNodes and three JournalNodes, without starting it.
@@ -89,73 +147,37 @@ func startHACluster(ctx context.Context, pair *hadoop.Cluster) error {
 	return errors.Join(active.WaitState(ctx, "active"), standby.WaitState(ctx, "standby"))
 }
 
-// runFileWorkload times concurrent clients of the side's active NameNode. Each client has its own connection and
-// directory, and cycles through making a directory, creating an empty file, and renaming that file.
-func (s *side) runFileWorkload(ctx context.Context, clients, calls int) (t timing, err error) {
-	s.loads++
+// makeDirectories times concurrent clients of the side's active NameNode, each with its own connection and parent
+// directory. It also returns the CPU time that the JournalNodes have used for the timed calls.
+func (b *bench) makeDirectories(ctx context.Context, s *side, clients, calls int) (t timing, used time.Duration, err error) {
+	b.loads++
 	me, err := user.Current() // The user who runs the NameNode is the HDFS superuser.
 	if err != nil {
-		return t, err
+		return t, 0, err
 	}
-	operators := make([]*fileClient, clients)
-	for i := range operators {
-		c, err := dialCaller(ctx, s.haCluster.NameNodes[0].RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", me.Username)
+	callers := make([]*caller, clients)
+	for i := range callers {
+		callers[i], err = dialCaller(ctx, s.haCluster.NameNodes[0].RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", me.Username)
 		if err != nil {
-			return t, err
+			return t, 0, err
 		}
-		defer c.conn.Close()
-		operators[i] = &fileClient{caller: c, dir: fmt.Sprintf("/load%d/%d", s.loads, i)}
-		if _, err := operators[i].mkdir(operators[i].dir); err != nil {
-			return t, err
+		defer callers[i].conn.Close()
+		if _, err := mkdirs(callers[i], fmt.Sprintf("/load%d/%d", b.loads, i)); err != nil {
+			return t, 0, err
 		}
 	}
-	return timeConcurrently(clients, calls, func(i, _ int) (time.Duration, error) { return operators[i].next() })
+	journals := nodes(s.haCluster.Journals)
+	before, beforeErr := journals.cpu()
+	t, err = timeConcurrently(clients, calls, func(i, n int) (time.Duration, error) {
+		return mkdirs(callers[i], fmt.Sprintf("/load%d/%d/dir%d", b.loads, i, n))
+	})
+	after, afterErr := journals.cpu()
+	return t, after - before, errors.Join(beforeErr, err, afterErr)
 }
 
-// A fileClient performs file operations on a NameNode, within one directory.
-type fileClient struct {
-	*caller
-	dir  string
-	done int
-}
-
-// next performs the next operation in the cycle and returns its duration.
-func (o *fileClient) next() (time.Duration, error) {
-	path := func(kind string) string { return fmt.Sprintf("%s/%s%d", o.dir, kind, o.done/3) }
-	defer func() { o.done++ }()
-	switch o.done % 3 {
-	case 0:
-		return o.mkdir(path("dir"))
-	case 1:
-		return o.create(path("file"))
-	default:
-		return o.callExpectingTrue("rename", wire.Message{}.String(1, path("file")).String(2, path("moved")))
-	}
-}
-
-func (o *fileClient) mkdir(path string) (time.Duration, error) {
-	return o.callExpectingTrue("mkdirs", wire.Message{}.String(1, path).Bytes(2, permission(0o755)).Bool(3, true))
-}
-
-// create creates and closes an empty file, and returns the combined duration of the two calls.
-func (o *fileClient) create(path string) (time.Duration, error) {
-	const client, createFlag, blockSize = "bench", 1, 128 << 20
-	request := wire.Message{}.String(1, path).Bytes(2, permission(0o644)).String(3, client).Int(4, createFlag).Bool(5, false).
-		Int(6, 1).Int(7, blockSize)
-	_, created, err := o.call("create", request)
-	if err != nil {
-		return 0, err
-	}
-	closed, err := o.callExpectingTrue("complete", wire.Message{}.String(1, path).String(2, client))
-	return created + closed, err
-}
-
-// permission returns an encoded FsPermissionProto.
-func permission(mode int64) wire.Message { return wire.Message{}.Int(1, mode) }
-
-// callExpectingTrue makes a call that has a boolean result, and returns an error if the result is false.
-func (o *fileClient) callExpectingTrue(method string, request wire.Message) (time.Duration, error) {
-	result, took, err := o.call(method, request)
+func mkdirs(c *caller, path string) (time.Duration, error) {
+	permission := wire.Message{}.Int(1, 0o755)
+	result, took, err := c.call("mkdirs", wire.Message{}.String(1, path).Bytes(2, permission).Bool(3, true))
 	if err != nil {
 		return 0, err
 	}
@@ -164,7 +186,7 @@ func (o *fileClient) callExpectingTrue(method string, request wire.Message) (tim
 		return 0, err
 	}
 	if done, _ := fields.Int(1); done != 1 {
-		return 0, fmt.Errorf("the NameNode refuses %s below %s", method, o.dir)
+		return 0, fmt.Errorf("the NameNode refuses to make %s", path)
 	}
 	return took, nil
 }

@@ -118,15 +118,26 @@ func TestMarkdown_IdleAndStandby(t *testing.T) {
 	}
 }
 
-// TestFailures_SlowDisk: the check allows gojn twice Java's time for a roll or a failover, but no extra time for a
+// TestFailures_Flushes: the check fails for one flush too many, however fast it was.
+func TestFailures_Flushes(t *testing.T) {
+	for count, fails := range map[float64]bool{6: false, 7: true} {
+		r := singleValueRow("", flushes, count, 4)
+		r.scenario = slowDiskScenarios(quick)[0]
+		if failed := failures(r); (failed != nil) != fails {
+			t.Errorf("a roll with %g flushes: the check fails for %q", count, failed)
+		}
+	}
+}
+
+// TestFailures_SlowDisk: the check allows gojn some extra time for a roll or a download, but none for a takeover or a
 // restart. The report still lists Java as ahead.
 func TestFailures_SlowDisk(t *testing.T) {
-	const roll, takeover, restart = 0, 1, 2
+	const roll, takeover, download, restart = 0, 1, 3, 4
 	for _, c := range []struct {
 		scenario int
 		ours     float64
 		fails    bool
-	}{{roll, 200, false}, {roll, 220, true}, {takeover, 200, false}, {takeover, 220, true}, {restart, 110, true}} {
+	}{{roll, 125, false}, {roll, 135, true}, {takeover, 110, true}, {download, 110, false}, {download, 120, true}, {restart, 110, true}} {
 		r := singleValueRow("", p50, c.ours, 100)
 		r.scenario = slowDiskScenarios(quick)[c.scenario]
 		if failed := failures(r); (failed != nil) != c.fails {

@@ -82,7 +82,7 @@ func (r *row) add(got map[hadoop.Kind]values) {
 // brief returns a one-line summary of the row for the progress output.
 func (r *row) brief() string {
 	text := ""
-	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak, readP50, readP99, idleCPU, wakeUps} {
+	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak, readP50, readP99, idleCPU, wakeUps, flushes} {
 		if s, ok := r.series[q]; ok {
 			c := s.toJava()
 			text += fmt.Sprintf("  %s %.1f/%.1f=%.2f (%.2f to %.2f)", q, c.Gojn, c.Other, c.Ratio, c.Low, c.High)

@@ -16,7 +16,7 @@ const (
 	hadoopClient group = iota // calls through Hadoop's client, startup time and memory
 	nativeClient              // writes by the low-overhead Go client
 	secureClient              // the same client with Kerberos
-	nameNodes                 // file operations on NameNodes
+	nameNodes                 // mkdirs on NameNodes
 	idleNodes                 // no calls at all
 	slowDisk                  // rolls, takeovers and restarts on a disk with slow flushes
 )
@@ -32,33 +32,36 @@ type scenario struct {
 	round        func(context.Context, *bench, *side) (values, error)
 	// allowedRatio holds, by quantity, the ratio to Java's result that the check tolerates. The default is 1.
 	allowedRatio map[quantity]float64
+	// maxFlushes, if not 0, is the number of device flushes that the check allows gojn.
+	maxFlushes float64
 	// jointRound, if set, is called instead of round and measures all sides simultaneously.
 	jointRound func(context.Context, *bench) (map[hadoop.Kind]values, error)
 }
 
 // A scale holds the counts, sizes and durations for a run.
 type scale struct {
-	rounds        int // rounds for scenarios that use running nodes
-	processRounds int // rounds for slow scenarios, such as those that start a process or are paced
-	calls         int // calls per round for the fastest RPCs
-	warmupOps     int // unrecorded NameNode operations needed to warm up the JVMs
-	segmentBytes  int64
-	manifests     []int // numbers of segments
-	journals      []int // numbers of journals written concurrently
-	settle        time.Duration
-	paced         time.Duration // length of a round in a paced scenario
-	idleSettle    time.Duration // delay between the last call and the measurement of idle nodes
-	idle          time.Duration // how long idle nodes are measured
+	rounds         int // rounds for scenarios that use running nodes
+	processRounds  int // rounds for slow scenarios, such as those that start a process or are paced
+	nameNodeRounds int
+	calls          int // calls per round for the fastest RPCs
+	warmupOps      int // unrecorded NameNode operations needed to warm up the JVMs
+	segmentBytes   int64
+	manifests      []int // numbers of segments
+	journals       []int // numbers of journals written concurrently
+	settle         time.Duration
+	paced          time.Duration // length of a round in a paced scenario
+	idleSettle     time.Duration // delay between the last call and the measurement of idle nodes
+	idle           time.Duration // how long idle nodes are measured
 }
 
 var (
 	full = scale{
-		rounds: 8, processRounds: 6, calls: 2000, warmupOps: 100_000, segmentBytes: 256 << 20,
+		rounds: 8, processRounds: 6, nameNodeRounds: 20, calls: 2000, warmupOps: 75_000, segmentBytes: 256 << 20,
 		manifests: []int{1000, 50_000}, journals: []int{8, 32}, settle: 8 * time.Second, paced: 3 * time.Second,
 		idleSettle: 30 * time.Second, idle: time.Minute,
 	}
 	quick = scale{
-		rounds: 1, processRounds: 1, calls: 200, warmupOps: 500, segmentBytes: 8 << 20,
+		rounds: 1, processRounds: 1, nameNodeRounds: 2, calls: 200, warmupOps: 500, segmentBytes: 8 << 20,
 		manifests: []int{1000}, journals: []int{8, 32}, settle: time.Second,
 		idleSettle: 5 * time.Second, idle: 10 * time.Second,
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/slowdisk"
 	"gojn/internal/security/kerberos"
 )
 
@@ -31,7 +32,6 @@ type side struct {
 	secure       map[kerberos.Protection]*journalWriter
 	writers      []*journalWriter // the native client's writers; nil until first use
 	haCluster    *hadoop.Cluster  // two NameNodes with their own JournalNodes; started on first use
-	loads        int              // number of workloads run on the NameNodes so far
 }
 
 // A bench holds the state of one benchmark run.
@@ -45,6 +45,8 @@ type bench struct {
 	client   client
 	fixture  fixture
 	scale    scale
+	slowDisk slowdisk.Layout
+	loads    int            // number of workloads run on the NameNodes so far
 	disks    []string       // three directories; only the paced and tailed quorums use more than the first
 	cleanups []func() error // stop the minimal servers and close the slow disks after the run
 }

@@ -24,14 +24,16 @@ const (
 
 // slowDiskScenarios returns the scenarios that run one node on a disk whose flush latency dominates.
 func slowDiskScenarios(s scale) []scenario {
-	twice := map[quantity]float64{p50: 2}
+	// Unlike the Java JournalNode, gojn makes file names and epochs durable, so it is allowed more time for two of these.
+	counted := func(name string, maxFlushes, ratio float64, open opener) scenario {
+		return scenario{name: slowPrefix + name, group: slowDisk, concurrency: 1, rounds: s.processRounds,
+			maxFlushes: maxFlushes, allowedRatio: map[quantity]float64{p50: ratio}, round: slowDiskRound(open)}
+	}
 	return []scenario{
-		// Unlike the Java JournalNode, gojn makes file names and epochs durable, so it is allowed more time for these
-		// two.
-		{name: slowPrefix + "a roll", group: slowDisk, concurrency: 1, rounds: s.processRounds,
-			allowedRatio: twice, round: slowDiskRound(openRolls)},
-		{name: slowPrefix + "a takeover", group: slowDisk, concurrency: 1, rounds: s.processRounds,
-			allowedRatio: twice, round: slowDiskRound(openTakeovers)},
+		counted("a roll", 6, 1.25, openRolls),
+		counted("a takeover from a killed NameNode", 11, 1, openTakeovers),
+		counted("a takeover after a clean shutdown", 8, 1, openCleanTakeovers),
+		counted("a takeover with a download", 17, 1.1, openDownloads),
 		{
 			name:  slowPrefix + "restart with " + bytesText(s.segmentBytes) + " open to first batch",
 			group: slowDisk, concurrency: 1, rounds: s.processRounds, round: restartToFirstBatch,
@@ -58,7 +60,7 @@ func (b *bench) startSlowNode(ctx context.Context, kind hadoop.Kind) (n slowNode
 	if err := n.Configure(nil); err != nil {
 		return n, err
 	}
-	if n.disk, err = slowdisk.Mount(dir); err != nil {
+	if n.disk, err = b.slowDisk.Mount(dir); err != nil {
 		return n, err
 	}
 	if err := n.Start(ctx); err != nil {
@@ -67,14 +69,19 @@ func (b *bench) startSlowNode(ctx context.Context, kind hadoop.Kind) (n slowNode
 	return n, nil
 }
 
-// repeatedOp holds an operation to time repeatedly, and a function that writes an untimed batch between repetitions.
-type repeatedOp struct{ timed, batch func() error }
+// repeatedOp holds an operation to time repeatedly, and the untimed steps between repetitions.
+type repeatedOp struct {
+	timed, batch func() error
+	last         func() error // follows the batches, if it is set
+	disk         *slowdisk.Disk
+}
+
+// An opener prepares a journal on a node for a repeatedOp.
+type opener func(context.Context, *bench, slowNode) (repeatedOp, error)
 
 // slowDiskRound returns a round function that times the operation returned by open on a slow disk. Each side reuses one
 // node, which is warmed up while the disk is still fast.
-func slowDiskRound(
-	open func(ctx context.Context, address string) (repeatedOp, error),
-) func(context.Context, *bench, *side) (values, error) {
+func slowDiskRound(open opener) func(context.Context, *bench, *side) (values, error) {
 	writers := map[*side]repeatedOp{}
 	return func(ctx context.Context, b *bench, on *side) (values, error) {
 		if _, ok := writers[on]; !ok {
@@ -83,10 +90,13 @@ func slowDiskRound(
 				return nil, err
 			}
 			b.cleanups = append(b.cleanups, node.disk.Close)
-			if writers[on], err = open(ctx, node.RPC); err != nil {
+			op, err := open(ctx, b, node)
+			if err != nil {
 				return nil, err
 			}
-			_, err = writers[on].measure(ctx, b.scale.calls/20, 0)
+			op.disk = node.disk
+			writers[on] = op
+			_, err = op.measure(ctx, b.scale.calls/20, 0)
 			if err := errors.Join(err, node.disk.SetSpeed(slowdisk.Speed{Flush: slowFlush})); err != nil {
 				return nil, err
 			}
@@ -96,29 +106,38 @@ func slowDiskRound(
 }
 
 func (r repeatedOp) measure(ctx context.Context, times int, rest time.Duration) (values, error) {
-	var took []float64
+	var took, flushed []float64
 	for range times {
 		for range slowBatches {
 			if err := r.batch(); err != nil {
 				return nil, err
 			}
 		}
+		if r.last != nil {
+			if err := r.last(); err != nil {
+				return nil, err
+			}
+		}
 		if err := pause(ctx, rest); err != nil {
 			return nil, err
 		}
+		before, beforeErr := r.disk.Flushes()
 		from := time.Now()
-		if err := r.timed(); err != nil {
+		err := r.timed()
+		took = append(took, micros(time.Since(from)))
+		after, afterErr := r.disk.Flushes()
+		if err := errors.Join(beforeErr, err, afterErr); err != nil {
 			return nil, err
 		}
-		took = append(took, micros(time.Since(from)))
+		flushed = append(flushed, float64(after-before))
 	}
-	return values{p50: median(took)}, nil
+	return values{p50: median(took), flushes: median(flushed)}, nil
 }
 
 // openRolls opens a writer whose timed operation covers all that a NameNode waits for in a roll, including the old
 // segment's last batch and the new segment's first.
-func openRolls(ctx context.Context, address string) (repeatedOp, error) {
-	w, err := openWriter(ctx, address, "slow")
+func openRolls(ctx context.Context, _ *bench, n slowNode) (repeatedOp, error) {
+	w, err := openWriter(ctx, n.RPC, "slow")
 	if err != nil {
 		return repeatedOp{}, err
 	}
@@ -126,9 +145,38 @@ func openRolls(ctx context.Context, address string) (repeatedOp, error) {
 	return repeatedOp{batch: batch, timed: func() error { return errors.Join(batch(), w.roll(), batch()) }}, w.roll()
 }
 
-func openTakeovers(ctx context.Context, address string) (repeatedOp, error) {
-	w, err := openSoleWriter(ctx, address)
-	return repeatedOp{batch: func() error { return w.batch(ctx, 1) }, timed: func() error { return w.takeOver(ctx) }}, err
+func openTakeovers(ctx context.Context, _ *bench, n slowNode) (repeatedOp, error) {
+	w, err := openSoleWriter(ctx, n.RPC)
+	return w.takeovers(ctx, nil), err
+}
+
+// openCleanTakeovers opens a writer whose timed operation begins with the old NameNode's last batch and its finalization.
+func openCleanTakeovers(ctx context.Context, _ *bench, n slowNode) (repeatedOp, error) {
+	w, err := openSoleWriter(ctx, n.RPC)
+	op := w.takeovers(ctx, nil)
+	op.timed = func() error { return errors.Join(w.batch(ctx, 1), w.Finalize(ctx, w.last), w.takeOver(ctx)) }
+	return op, err
+}
+
+// openDownloads opens a writer whose last batch before each takeover reaches only a second node, which has a fast disk.
+func openDownloads(ctx context.Context, b *bench, n slowNode) (repeatedOp, error) {
+	peer, err := b.site.JournalNode(n.Name+"-peer", n.Kind, b.binary, nil)
+	if err != nil {
+		return repeatedOp{}, err
+	}
+	peer.JVM = javaFlags
+	if err := peer.Start(ctx); err != nil {
+		return repeatedOp{}, err
+	}
+	w, err := openSoleWriter(ctx, n.RPC, peer.RPC)
+	return w.takeovers(ctx, func() error {
+		w.Reach = []int{1}
+		defer func() { w.Reach = []int{0, 1} }()
+		if err := w.batch(ctx, 1); !errors.Is(err, wire.ErrNoMajority) {
+			return fmt.Errorf("a batch for one node of two: %w", err)
+		}
+		return nil
+	}), err
 }
 
 // restartToFirstBatch times a node from its exec until it has acknowledged a batch in the writer's next segment. A
@@ -166,20 +214,27 @@ func restartToFirstBatch(ctx context.Context, b *bench, on *side) (v values, err
 	return values{p50: micros(time.Since(node.Started))}, nil
 }
 
-// A soleWriter writes to a quorum of one node. Unlike a journalWriter, it can run a recovery and survives a restart of
-// the node.
+// A soleWriter is the only writer of a journal. Unlike a journalWriter, it can run a recovery and survives a restart of
+// a node.
 type soleWriter struct {
 	wire.Writer
 	last int64 // last txid written
 }
 
-// openSoleWriter formats a journal and opens its first segment.
-func openSoleWriter(ctx context.Context, address string) (*soleWriter, error) {
-	w := &soleWriter{Writer: wire.Writer{Journal: "slow", Namespace: namespace, Nodes: []string{address}, Reach: []int{0}}}
+// openSoleWriter formats a journal on the given nodes, and opens its first segment.
+func openSoleWriter(ctx context.Context, addresses ...string) (*soleWriter, error) {
+	w := &soleWriter{Writer: wire.Writer{Journal: "slow", Namespace: namespace, Nodes: addresses}}
+	for i := range addresses {
+		w.Reach = append(w.Reach, i)
+	}
 	if err := w.Format(ctx); err != nil {
 		return nil, err
 	}
 	return w, w.takeOver(ctx)
+}
+
+func (w *soleWriter) takeovers(ctx context.Context, last func() error) repeatedOp {
+	return repeatedOp{batch: func() error { return w.batch(ctx, 1) }, last: last, timed: func() error { return w.takeOver(ctx) }}
 }
 
 func (w *soleWriter) takeOver(ctx context.Context) error {

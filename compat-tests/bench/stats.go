@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"slices"
 	"time"
 )
@@ -17,6 +18,7 @@ const (
 	resident quantity = "resident" // MiB of VmRSS
 	settled  quantity = "settled"  // MiB of VmRSS some seconds later
 	peak     quantity = "peak"     // MiB of VmHWM
+	flushes  quantity = "flushes"  // the device flushes that a call waits for
 
 	lagP50  quantity = "lag p50" // microseconds from a batch's acknowledgement until a standby has it
 	lagP99  quantity = "lag p99"
@@ -81,6 +83,18 @@ func compare(ours, other []float64) comparison {
 		Gojn: median(ours), Other: median(other), Ratio: median(ratios),
 		Low: slices.Min(ratios), High: slices.Max(ratios), Rounds: len(ratios), Above: above,
 	}
+}
+
+// interval returns the geometric mean of the rounds' ratios of gojn to Java, and two standard errors around it. With 20
+// rounds, that is about a 95% confidence interval.
+func (s series) interval() (mean, low, high float64) {
+	n, sum, squares := float64(len(s.Gojn)), 0.0, 0.0
+	for i := range s.Gojn {
+		x := math.Log(s.Gojn[i] / s.Java[i])
+		sum, squares = sum+x, squares+x*x
+	}
+	standardError := math.Sqrt(max(squares-sum*sum/n, 0) / max(n-1, 1) / n)
+	return math.Exp(sum / n), math.Exp(sum/n - 2*standardError), math.Exp(sum/n + 2*standardError)
 }
 
 func median(values []float64) float64 { return quantile(values, 0.5) }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -99,5 +100,13 @@ func TestParseTiming(t *testing.T) {
 		if _, err := parseTiming(bad); err == nil {
 			t.Errorf("%q is taken", bad)
 		}
+	}
+}
+
+// TestInterval: the interval is two standard errors around the geometric mean, so opposite biases cancel.
+func TestInterval(t *testing.T) {
+	mean, low, high := series{Gojn: []float64{4, 1, 4, 1}, Java: []float64{2, 2, 2, 2}}.interval()
+	if got := fmt.Sprintf("%.2f %.2f %.2f", mean, low, high); got != "1.00 0.45 2.23" {
+		t.Error(got)
 	}
 }

@@ -60,8 +60,7 @@ func (r report) standby() table {
 func (r report) hadoop() table {
 	t := table{
 		title: "Under Hadoop's client and NameNodes",
-		text: "Times in µs, gojn / Java. CPU is the JournalNodes' processor time for a call. The NameNode's clients make directories, " +
-			"create and close empty files, and rename these.",
+		text:  "Times in µs, gojn / Java. CPU is the JournalNodes' processor time for a call. The NameNode's clients make directories.",
 		heads: []string{"", "median", "99th percentile", "calls a second", "CPU"},
 	}
 	for _, row := range r.rows {
@@ -72,12 +71,37 @@ func (r report) hadoop() table {
 	return t
 }
 
-func (r report) slow() table {
-	t := table{title: "On a slow disk", text: "Times of one node in µs, gojn / Java.", heads: []string{"", "median"}}
+func (r report) nameNodeRatios() table {
+	t := table{
+		title: "A NameNode with gojn, relative to one with Java",
+		text:  "The geometric mean of the rounds' ratios, and its 95% confidence interval. Lower is better.",
+		heads: []string{"", "median", "99th percentile", "time per call", "CPU"},
+	}
 	for _, row := range r.rows {
-		if row.group == slowDisk {
-			t.add(row.label(), row.series[p50].cell())
+		if row.group != nameNodes {
+			continue
 		}
+		cells := []string{row.label()}
+		for _, q := range []quantity{p50, p99, perCall, cpu} {
+			mean, low, high := row.series[q].interval()
+			cells = append(cells, fmt.Sprintf("%.2f (%.2f to %.2f)", mean, low, high))
+		}
+		t.add(cells...)
+	}
+	return t
+}
+
+func (r report) slow() table {
+	t := table{title: "On a slow disk", text: "Times of one node in µs, gojn / Java.", heads: []string{"", "median", "flushes"}}
+	for _, row := range r.rows {
+		if row.group != slowDisk {
+			continue
+		}
+		count := ""
+		if s, counted := row.series[flushes]; counted {
+			count = fmt.Sprintf("%.0f / %.0f", median(s.Gojn), median(s.Java))
+		}
+		t.add(row.label(), row.series[p50].cell(), count)
 	}
 	return t
 }

@@ -44,14 +44,17 @@ var comparedQuantities = []struct {
 
 // failures describes the rows that fail -check. Idle nodes are exempt, because gojn monitors its disk and its peers
 // while the Java JournalNode does nothing. The report still shows where Java is ahead.
-func failures(rows ...row) []string {
+func failures(rows ...row) (failed []string) {
 	var checked []row
 	for _, r := range rows {
+		if s, counted := r.series[flushes]; counted && median(s.Gojn) > r.maxFlushes {
+			failed = append(failed, fmt.Sprintf("%s: %g flushes, of which %g are allowed", r.name, median(s.Gojn), r.maxFlushes))
+		}
 		if r.group != idleNodes {
 			checked = append(checked, r.withAllowances())
 		}
 	}
-	return rowsWithVerdict(checked, behind, true)
+	return append(failed, rowsWithVerdict(checked, behind, true)...)
 }
 
 // withAllowances returns a copy of the row with Java's values multiplied by the ratios that the scenario tolerates.

@@ -8,7 +8,7 @@
 //	vfs.go          the FS and File interfaces
 //	os.go           the real file system
 //	dirsync.go      support for file systems that cannot sync directories
-//	fdatasync*.go   the fdatasync system call
+//	sync*.go        the system calls fsync and fdatasync
 //	processlock.go  file locking on Linux before 3.15
 //	inject.go       fault injection
 //	mem.go          Mem, its settings, and path lookup

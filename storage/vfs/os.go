@@ -71,7 +71,7 @@ func (osFS) SyncDir(name string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.Sync(), d.Close())
+	return errors.Join(osFile{File: d}.Sync(), d.Close())
 }
 
 func (osFS) Statfs(name string) (FSInfo, error) {
@@ -124,8 +124,12 @@ func (f osFile) OS() *os.File { return f.File }
 
 func (f osFile) Close() error { return processLocks.close(f.File) }
 
+func (f osFile) Sync() error {
+	return f.control("sync", func(fd int) error { return callSync(unix.SYS_FSYNC, fd) })
+}
+
 func (f osFile) SyncData() error {
-	return f.control("fdatasync", fdatasync)
+	return f.control("fdatasync", func(fd int) error { return callSync(unix.SYS_FDATASYNC, fd) })
 }
 
 func (f osFile) Lock() error {

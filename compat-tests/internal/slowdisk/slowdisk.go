@@ -15,8 +15,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // ErrUnsupported indicates that the user lacks the privileges, or the kernel the features, to create a disk.
@@ -105,6 +109,25 @@ func (d *Disk) SetSpeed(speed Speed) error {
 		return fmt.Errorf("the server of the slow disk %s does not answer: %w", d.Dir, err)
 	}
 	return nil
+}
+
+// Flushes returns the number of flushes that the device has completed, as the kernel counts them.
+func (d *Disk) Flushes() (int64, error) {
+	var info unix.Stat_t
+	if err := unix.Stat(d.Dir, &info); err != nil {
+		return 0, err
+	}
+	name := fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(info.Dev), unix.Minor(info.Dev))
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return 0, err
+	}
+	const flushField = 15
+	fields := strings.Fields(string(text))
+	if len(fields) <= flushField {
+		return 0, fmt.Errorf("%s has no count of flushes, which needs Linux 5.5", name)
+	}
+	return strconv.ParseInt(fields[flushField], 10, 64)
 }
 
 // Close unmounts the disk and waits for its server to exit. Stop the processes that use the disk first.

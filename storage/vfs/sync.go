@@ -18,15 +18,15 @@ func entersyscallblock()
 //go:linkname exitsyscall runtime.exitsyscall
 func exitsyscall()
 
-// fdatasync calls fdatasync(2) without holding a processor. Between entersyscallblock and exitsyscall the stack must
-// not grow, and no other runtime code may run.
+// callSync calls fsync(2) or fdatasync(2) without holding a processor. Between entersyscallblock and exitsyscall the
+// stack must not grow, and no other runtime code may run.
 //
 //go:nosplit
 //go:norace
 //go:noinline
-func fdatasync(fd int) error {
+func callSync(trap uintptr, fd int) error {
 	entersyscallblock()
-	_, _, errno := syscall.RawSyscall(syscall.SYS_FDATASYNC, uintptr(fd), 0, 0)
+	_, _, errno := syscall.RawSyscall(trap, uintptr(fd), 0, 0)
 	exitsyscall()
 	if errno != 0 {
 		return errno

@@ -1,7 +1,0 @@
-//go:build nolinkname
-
-package vfs
-
-import "syscall"
-
-func fdatasync(fd int) error { return syscall.Fdatasync(fd) }
