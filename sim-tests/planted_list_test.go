@@ -55,6 +55,8 @@ var plantedFaults = []plantedFault{
 	{"a promise is not recorded", inWorld("started-again", "g-- --- ---"), []string{
 		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch {" +
 			"if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
+	{"an overwritten epoch is not synced", bySeed(1), []string{
+		"internal/core/storage/epochfile.go", "if err := «func() error { if FAULT { return nil }; return »file.SyncData()« }()»; err != nil {"}},
 	{"only newEpoch raises the promise", inWorld("two-recoveries", "g~g g-- g--"), []string{
 		srcEpochs, "\tif a.raisePromise« && !FAULT» {"}},
 	{"a batch is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
@@ -75,7 +77,7 @@ var plantedFaults = []plantedFault{
 	{"a segment that is started again keeps its recovery record", inWorld("started-again", "g-- --- ---"), []string{
 		srcSegments, "\t\tif err := «func() error { if FAULT { return nil }; return »j.dir.DeletePaxos(first)« }()»; err != nil {"}},
 	{"the removal of a recovery record is not synced", inWorld("started-again", "g-- --- ---"), []string{
-		"internal/core/storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced« || FAULT» {"}},
+		"internal/core/storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced && first >= d.droppedBelow« || FAULT» {"}},
 	{"readers are shown a batch before it is synced", inWorld("failed-sync", "gg- g-- g--"), []string{
 		srcWrite, "\t\tj.distrust(j.open.first, err)«\nif FAULT { j.trust.forget(j.open.first); j.setHighest(j.open.first, b.last()) }»"}},
 	{"a node that lags refuses the next segment", bySeed(42), []string{

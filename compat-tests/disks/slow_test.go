@@ -50,29 +50,24 @@ func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	d.TakeOver() // This time the last segment is already finalized.
 }
 
-// TestDisks_SlowFlushesWithZKFC: with the timeouts that the manual recommends for slow disks, haadmin -failover
-// fences no NameNode at 1.2 seconds per flush, and ZKFC replaces a dead NameNode on its first attempt at 3 seconds per
-// flush.
+// TestDisks_SlowFlushesWithZKFC: at 3 seconds per flush, and with only the longer timeout for a graceful fence, haadmin
+// -failover fences no NameNode, and ZKFC replaces a dead NameNode on its first attempt.
 func TestDisks_SlowFlushesWithZKFC(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		fenced := filepath.Join(site.Dir, "fenced")
 		options := hadoop.ClusterOptions{AutomaticFailover: true, NameNodes: hadoop.Properties{
-			"ha.health-monitor.rpc-timeout.ms": "180000", "ha.failover-controller.new-active.rpc-timeout.ms": "180000",
 			hadoop.GracefulFenceTimeout: "30000", "dfs.ha.log-roll.period": "-1", "dfs.ha.fencing.methods": "shell(touch " + fenced + ")",
 		}}
 		d := &hacluster.DeadlineCluster{Pair: hacluster.NewPair(t, ctx, site, options)}
 		disks := []*slowdisk.Disk{onSlowDisk(d, d.Journals[0]), onSlowDisk(d, d.Journals[1])}
-		slowDown := func(flush time.Duration) {
-			for _, disk := range disks {
-				check(t, disk.SetSpeed(slowdisk.Speed{Flush: flush}))
-			}
-		}
 		d.ConfigurePeers(nil)
 		d.StartAutomaticHA()
 		d.NameNode = d.NameNodes[0]
 		check(t, d.Write())
 
-		slowDown(1200 * time.Millisecond)
+		for _, disk := range disks {
+			check(t, disk.SetSpeed(slowdisk.Speed{Flush: 3 * time.Second}))
+		}
 		d.NameNode = d.NameNodes[1]
 		d.Step("the failover", func() error { _, err := d.HAAdmin(ctx, "-failover", "nn1", "nn2"); return err })
 		d.Step("an edit", d.Write)
@@ -80,7 +75,6 @@ func TestDisks_SlowFlushesWithZKFC(t *testing.T) {
 			t.Fatal("a healthy NameNode was fenced")
 		}
 
-		slowDown(3 * time.Second)
 		before := len(d.Controllers[0].FullLog())
 		d.NameNode.Kill()
 		d.NameNode = d.NameNodes[0]

@@ -53,6 +53,12 @@ func (h *history) writeAndFailOver() {
 	h.must(h.start(h.all...))
 	h.failOver()
 	h.open(1)
+	h.beginPhase("epochs that gain a digit") // The epoch files are replaced, and then overwritten again.
+	h.epoch = 9
+	for range 2 {
+		h.failOver()
+		h.open(1)
+	}
 }
 
 // callUnlessCTime returns a command that calls the given methods, unless the journal already has the given cTime.
@@ -144,6 +150,8 @@ func fullDisk(h *history) {
 	if !strings.Contains(strings.ToLower(refusal.Error()), "space") {
 		h.must(refusal)
 	}
+	h.failOver()
+	h.epoch = 9 // The next promise needs a new file.
 	h.failOver()
 	h.runRepeatable("freeing space", free)
 	h.open(1)

@@ -25,7 +25,8 @@ var recoverySteps = map[string]int{
 	`^edits_inprogress_\d+$`: 1, `^edits_\d+-\d+$`: 2,
 }
 
-// A dirWatcher uses inotify to observe files being created, renamed, or deleted in a journal's directories.
+// A dirWatcher uses inotify to observe files being created, renamed, or deleted in a journal's directories, and the
+// promise being overwritten.
 type dirWatcher struct{ file *os.File }
 
 // newDirWatcher starts watching current, its parent, and its paxos subdirectory.
@@ -36,7 +37,7 @@ func newDirWatcher(current string) (*dirWatcher, error) {
 	}
 	w := &dirWatcher{file: os.NewFile(uintptr(fd), "inotify")}
 	for _, dir := range []string{filepath.Dir(current), current, filepath.Join(current, "paxos")} {
-		const names = unix.IN_CREATE | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_DELETE
+		const names = unix.IN_CREATE | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_DELETE | unix.IN_CLOSE_WRITE
 		if _, err := unix.InotifyAddWatch(fd, dir, names); err != nil {
 			return nil, errors.Join(&os.PathError{Op: "watch", Path: dir, Err: err}, w.file.Close())
 		}
@@ -54,8 +55,10 @@ func (w *dirWatcher) next(name *regexp.Regexp, nth int) bool {
 		}
 		for at := 0; at+unix.SizeofInotifyEvent <= n; {
 			length := int(bigendian.NativeEndian.Uint32(buf[at+12:]))
+			written := bigendian.NativeEndian.Uint32(buf[at+4:])&unix.IN_CLOSE_WRITE != 0
 			at += unix.SizeofInotifyEvent
-			if name.Match(bytes.TrimRight(buf[at:at+length], "\x00")) {
+			file := string(bytes.TrimRight(buf[at:at+length], "\x00"))
+			if name.MatchString(file) && (!written || file == "last-promised-epoch") {
 				if nth--; nth == 0 {
 					return true
 				}
