@@ -227,6 +227,9 @@ secure() {
   expect "with its principal" "*Kerberos is on*jn/localhost@EXAMPLE.COM*" log
 }
 
+# has_slack checks the setting with which the benchmarks run.
+has_slack() { expect "its timer slack" "1000000" inside cat "/proc/$(pid)/timerslack_ns"; }
+
 # backs_up checks that the service can write to the target of the manual's recipe. There is no NameNode, so it saves no fsimage.
 backs_up() {
   site_xml dfs.journalnode.edits.dir /data/1/journal/below dfs.namenode.shared.edits.dir qjournal://localhost:8485/ns1
@@ -557,6 +560,7 @@ for release in "${@:-bookworm}"; do
     starts_despite_roll
     refuses
     hardened
+    has_slack
     backs_up
     secure
     [ "$failed" = 0 ] || log | tail -n 60

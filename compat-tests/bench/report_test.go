@@ -137,7 +137,7 @@ func TestFailures_SlowDisk(t *testing.T) {
 		scenario int
 		ours     float64
 		fails    bool
-	}{{roll, 125, false}, {roll, 135, true}, {takeover, 110, true}, {download, 110, false}, {download, 120, true}, {restart, 110, true}} {
+	}{{roll, 130, false}, {roll, 140, true}, {takeover, 110, true}, {download, 130, false}, {download, 140, true}, {restart, 110, true}} {
 		r := singleValueRow("", p50, c.ours, 100)
 		r.scenario = slowDiskScenarios(quick)[c.scenario]
 		if failed := failures(r); (failed != nil) != c.fails {

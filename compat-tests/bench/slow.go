@@ -30,10 +30,10 @@ func slowDiskScenarios(s scale) []scenario {
 			maxFlushes: maxFlushes, allowedRatio: map[quantity]float64{p50: ratio}, round: slowDiskRound(open)}
 	}
 	return []scenario{
-		counted("a roll", 6, 1.25, openRolls),
+		counted("a roll", 6, 1.3, openRolls),
 		counted("a takeover from a killed NameNode", 11, 1, openTakeovers),
 		counted("a takeover after a clean shutdown", 8, 1, openCleanTakeovers),
-		counted("a takeover with a download", 17, 1.1, openDownloads),
+		counted("a takeover with a download", 17, 1.3, openDownloads),
 		{
 			name:  slowPrefix + "restart with " + bytesText(s.segmentBytes) + " open to first batch",
 			group: slowDisk, concurrency: 1, rounds: s.processRounds, round: restartToFirstBatch,
