@@ -9,12 +9,10 @@ type Verdict struct {
 	Reason string `json:"reason"`
 }
 
-// failoverTimeoutAdvice recommends timeouts that let a failover succeed even if every flush takes three seconds. See
+// failoverTimeoutAdvice recommends the timeout that lets a failover succeed even if every flush takes three seconds. See
 // TestDisks_SlowFlushesWithZKFC.
-const failoverTimeoutAdvice = ". Until the disk is faster, failovers need longer timeouts in the NameNodes' core-site.xml: " +
-	"ha.health-monitor.rpc-timeout.ms=180000, " +
-	"ha.failover-controller.new-active.rpc-timeout.ms=180000 and " +
-	"ha.failover-controller.graceful-fence.rpc-timeout.ms=30000"
+const failoverTimeoutAdvice = ". Until the disk is faster, failovers need a longer timeout in the NameNodes' core-site.xml: " +
+	"ha.failover-controller.graceful-fence.rpc-timeout.ms=30000 (see operations.md#slow-disks)"
 
 // Judge rates the result of [Bench.Measure] by the single-client latency and the longest sync of any run. A non-empty
 // caution explains why the file system is unsafe, and overrides the measurements.
