@@ -24,9 +24,9 @@ const (
 // that anything is wrong with the segment.
 var ErrRewriteStopped = errors.New("the rewrite of the segment was stopped")
 
-// A Rewrite makes a segment verified. It copies the file as the page cache shows it, syncs and scans the copy, and renames the copy over the
-// segment. If the disk has no space or inode for a copy, it overwrites the file in place with the same bytes. A Dir has one Rewrite at a
-// time.
+// A Rewrite makes a segment verified. It copies the file as the page cache shows it, syncs and scans the copy, and renames the copy over
+// the segment. If the disk has no space or inode for a copy, it overwrites the file in place with the same bytes. A Dir has one Rewrite at
+// a time.
 type Rewrite struct {
 	Segment
 	d         *Dir

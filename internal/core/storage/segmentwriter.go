@@ -234,7 +234,7 @@ func (e *syncError) Error() string   { return e.cause.Error() }
 func (e *syncError) Unwrap() []error { return []error{ErrSyncFailed, e.cause} }
 
 // Close makes the batches durable, cuts the padding off and closes the file (EditLogFileOutputStream.close). The caller may then rename
-// the file; see Dir.Finalize. The truncation is not synced, so a power cut may bring the padding back, also behind some zeros. If the padding
+// the file; see Dir.Finalize. The truncation is not synced, so a power cut may bring the padding back, even after zeros. If the padding
 // cannot be cut off, or an earlier call has failed, Close acts like Abort and returns an error that wraps the original failure. Unless that
 // error wraps ErrSyncFailed, the bytes below Offset are durable.
 func (w *SegmentWriter) Close() error {
