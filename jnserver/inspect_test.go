@@ -48,7 +48,7 @@ func TestInspect_DiskHangs(t *testing.T) {
 		after time.Duration
 	}{
 		{"remove", nil, 4 * time.Second}, {"syncdata", startFirstSegment, 4 * time.Second},
-		{"remove rename", newEpoch, 4 * time.Second}, {"rename", newEpoch, 20 * time.Second}, // it may read a long segment
+		{"remove syncdata", newEpoch, 4 * time.Second}, {"syncdata", newEpoch, 20 * time.Second}, // it may read a long segment
 	} {
 		hangs := c.hangs
 		synctest.Test(t, func(t *testing.T) {

@@ -31,6 +31,9 @@ var mayDestroy = map[string]string{
 	"storage.RemoveIfThere": "its callers are listed here",
 
 	"storage.DeletePaxos":       "a recovery record",
+	"storage.DropObsoletePaxos": "a recovery record",
+	"storage.overwrite":         "an epoch file",
+	"storage.OpenFile":          "an epoch file, which its caller only reads",
 	"storage.purgePaxos":        "a recovery record",
 	"storage.loadVote":          "gojn.vote",
 	"storage.grantVote":         "gojn.vote",
