@@ -55,7 +55,7 @@ var plantedFaults = []plantedFault{
 	{"a promise is not recorded", inWorld("started-again", "g-- --- ---"), []string{
 		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch {" +
 			"if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
-	{"an overwritten epoch is not synced", bySeed(1), []string{
+	{"an overwritten epoch is not synced", bySeed(7), []string{
 		"internal/core/storage/epochfile.go", "if err := «func() error { if FAULT { return nil }; return »file.SyncData()« }()»; err != nil {"}},
 	{"only newEpoch raises the promise", inWorld("two-recoveries", "g~g g-- g--"), []string{
 		srcEpochs, "\tif a.raisePromise« && !FAULT» {"}},
