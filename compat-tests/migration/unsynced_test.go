@@ -20,9 +20,9 @@ import (
 	"gojn/storage/editlog"
 )
 
-// TestUnsyncedFinalization: a power cut can bring back a finalized segment's padding, also behind zeros, and its recovery
-// record. The Java JournalNode, gojn's first release, 1.0.0 and this version serve and recover such a directory, whether its
-// last segment is in progress or finalized. The quorum has one node, so that no other node can hide a failure.
+// TestUnsyncedFinalization: the Java JournalNode and old and new gojn releases serve and recover a directory in which a power
+// cut has brought back padding and recovery records. The padding may follow zeros, and the last segment may be in progress
+// or finalized. The quorum has one node, so that no other node can hide a failure.
 func TestUnsyncedFinalization(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		earlier := func(commit string) string {
