@@ -55,7 +55,7 @@ PATCH_PARTS  := go protocol recovery corruption migration earlier docker package
 .PHONY: help help-all build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
 .PHONY: compat hadoop-tools kill-long hadoop-suites
-.PHONY: docker-test systemd-test restart-test package-test switch-test kubernetes-test fresh-machine-test
+.PHONY: docker-test systemd-test restart-test package-test switch-test ansible-test kubernetes-test fresh-machine-test
 .PHONY: fmt vet shellcheck lint api vuln generate verify-generate picture tidy-check bench bench-java
 .PHONY: long evidence release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
 
@@ -228,6 +228,9 @@ package-test: ### install, upgrade and remove the last commit's packages in a bo
 switch-test: hadoop-tools ### switch a service from Java to gojn and back while a NameNode writes (3 min; root, JDK 17, Maven)
 	./scripts/switch-test.sh $(lastword $(DEBIAN))
 
+ansible-test: hadoop-tools ### lint the playbooks, and run them against four booted hosts while a client writes (15 min; root, JDK 17, Maven, a KDC)
+	./scripts/ansible-test.sh
+
 kubernetes-test: ### test the Helm chart, including rollouts during writes (1 min; root, JDK 17, Maven)
 	./scripts/kubernetes-test.sh
 
@@ -367,6 +370,8 @@ long-packages-12: ### the packages on Debian 12
 
 long-packages-13: ### the packages on Debian 13, and reproducible builds for each architecture
 	$(MAKE) package-test DEBIAN=trixie
+
+long-ansible: ansible-test ### the playbooks over ssh, on hosts with systemd and Kerberos, also when runs are killed
 
 long-kubernetes: ### the Helm chart with a real control plane, and rollouts during writes
 	COMPAT_LONG=1 $(MAKE) kubernetes-test

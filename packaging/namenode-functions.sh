@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Functions for the steps of docs/operations.md that give the NameNodes a new list of JournalNodes. Source this file in bash, and set
-# NS and NODES as that page says.
+# Functions for scripts that give the NameNodes a new list of JournalNodes without 'journalnode change-nodes'. Source this file in bash.
+# Set NS to the journal's name, and NODES to the hosts of the new list, separated by spaces.
 
 # has_list ADDRESS waits until the NameNode at this HTTP address is using the JournalNodes in NODES. For HTTPS, pass a
 # URL such as https://nn1:9871 and export CURL_CA_BUNDLE.

@@ -29,7 +29,8 @@ bin/journalnode man | gzip -9n | put 644 share/man/man8/journalnode.8.gz
 bin/journalnode completion bash | put 644 share/bash-completion/completions/journalnode
 bin/journalnode completion fish | put 644 share/fish/vendor_completions.d/journalnode.fish
 put 755 share/gojn/hadoop/bin/java <packaging/hadoop/bin/java
-for file in packaging/namenode-functions.sh packaging/hadoop/*.sh monitoring/{alerts.yml,dashboard.json,prometheus.yml}; do
+for file in packaging/namenode-functions.sh packaging/hadoop/*.sh monitoring/{alerts.yml,dashboard.json,prometheus.yml} \
+  packaging/ansible/{*.yml,roles/gojn/*/*.yml}; do
   put 644 "share/gojn/${file#packaging/}" <"$file"
 done
 for file in LICENSE docs/*.png docs/internals/*.svg; do

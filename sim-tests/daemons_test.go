@@ -36,7 +36,8 @@ type daemons struct {
 	stopped [history.NameNodes]bool // the NameNodes that were stopped on purpose
 	aborted *nameNode               // the NameNode that has last failed to become active
 
-	published []func() // each closes the ports of one host
+	gone      [history.MaxNodes]bool // the JournalNodes' machines that do not even refuse a command's connection
+	published []func()               // each closes the ports of one host
 }
 
 // chooseDaemons decides how the site runs its NameNodes. All ZKFCs run at first.
@@ -79,6 +80,7 @@ func (o *outage) controlNameNode(id int, verb string) {
 	}
 	n.die()
 	n.applied = 0
+	n.list = o.siteFiles[history.MaxNodes+id]
 	o.standby[id] = verb != "stop"
 }
 
@@ -136,7 +138,8 @@ func (o *outage) openCluster(n *node) (*admin.Cluster, error) {
 		from = &process{net: o.net, host: n.id}
 	}
 	options.Dial = func(ctx context.Context, network, to string) (net.Conn, error) {
-		if o.hidden && strings.HasSuffix(to, fmt.Sprint(":", zkfcPort)) {
+		host := hostsIn(to)[0]
+		if (o.hidden && strings.HasSuffix(to, fmt.Sprint(":", zkfcPort))) || (host < history.MaxNodes && o.gone[host]) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
@@ -169,9 +172,15 @@ func (o *outage) publish(n *nameNode) {
 	image := o.ledger.imageTxID()
 	bean := map[string]any{"State": "standby", "FSState": "Operational", "ClusterId": "CID", "LastCheckpointTime": 0,
 		"JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d","MostRecentCheckpointTxId":"%d"}`, max(n.applied, image), image)}
+	var listed []string
+	for _, id := range n.list {
+		listed = append(listed, address(id, rpcPort).String())
+	}
+	manager := "QJM to [" + strings.Join(listed, ", ") + "]"
+	bean["NameJournalStatus"] = manager
 	if a := n.active(); a != nil {
 		bean["State"] = "active"
-		bean["NameJournalStatus"] = fmt.Sprintf("Writing segment beginning at txid %d.", a.segment)
+		bean["NameJournalStatus"] = fmt.Sprintf("%s Writing segment beginning at txid %d.", manager, a.segment)
 	} else if !o.standby[n.id] {
 		return
 	}

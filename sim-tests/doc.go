@@ -25,6 +25,7 @@
 //	hearsay            the same operator, following any other text that gojn has shown
 //	daemons            the NameNodes' directories, their ZKFCs and systemd during an outage
 //	disaster           outages in which most nodes lose edits, and what counts as a loss in them
+//	change             an operator who changes the set of nodes with change-nodes
 //	regressions*       histories for bugs that the simulation has found
 //	planted*           deliberate bugs that the simulation must detect
 //	scripted           fixed scenarios for rules that random histories do not exercise

@@ -204,7 +204,7 @@ func (w *world) clone(segments int) bool {
 	return true
 }
 
-// removeNodes follows "Remove nodes" in docs/operations.md, up to the failover. The remaining nodes keep the old list
+// removeNodes keeps the order of "Remove nodes" in docs/operations.md, up to the failover. The remaining nodes keep the old list
 // of JournalNodes until their next start.
 func (w *world) removeNodes() string {
 	a := w.newestWriter()

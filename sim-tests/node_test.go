@@ -61,7 +61,12 @@ func (n *node) fixPeerList() {
 }
 
 // conf returns the configuration for the given host, listing the cluster's current JournalNodes.
-func (w *world) conf(host int) hadoopconf.Options { return w.confWith(host, w.nodeHosts()) }
+func (w *world) conf(host int) hadoopconf.Options {
+	if list := w.siteFiles[host]; list != nil {
+		return w.confWith(host, list)
+	}
+	return w.confWith(host, w.nodeHosts())
+}
 
 func (w *world) confWith(host int, list []int) hadoopconf.Options {
 	var nodes []string

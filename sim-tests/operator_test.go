@@ -378,7 +378,7 @@ func (w *world) runJoin(n *node) error {
 	return plans[0].Fill(w.ctx, func(int, int) {}, slog.New(slog.DiscardHandler))
 }
 
-// grow follows "Add nodes" in docs/operations.md, up to the failover. The existing nodes keep the old list of
+// grow adds two nodes, and kills the NameNodes so that they get the new list. The existing nodes keep the old list of
 // JournalNodes until their next start.
 func (w *world) grow() string {
 	old := w.nodes[:w.size]

@@ -381,4 +381,14 @@ var plantedFaults = []plantedFault{
 		"internal/admin/diagnose/lastedits.go", "if «FAULT && len(d.holes()) > 0 || »hasTakenOver ||"}},
 	{"status restarts an active NameNode that is ahead", byOutage(58), []string{
 		"internal/admin/diagnose/namenodes.go", "if «FAULT || »!d.HasSeveralCandidates() || findForeignNameNode(d)"}},
+
+	// The guide to changing the set of nodes
+	{"the ZKFCs keep running while nodes are added", byChange(70), []string{
+		"internal/admin/change/namenodes.go", "if «FAULT || »g.majoritiesMeet() || g.allHave(NewList) {\n\t\treturn Advice{}"}},
+	{"the old active NameNode becomes a standby while nodes are added", byChange(70), []string{
+		"internal/admin/change/facts.go", "return «FAULT && len(g.Leaving) == 0 && g.countWith(NewList) > 0 || »len(g.Leaving) > 0 &&"}},
+	{"the list is shortened while the leaving nodes run", byChange(31), []string{
+		"internal/admin/change/change.go", "«if FAULT { return 0 }\n»\treturn min(len(c.Leaving),"}},
+	{"a new node keeps its old directory", byChange(1), []string{
+		"internal/admin/change/newnodes.go", "if «FAULT || »!n.Formatted || g.newListWroteLast()"}},
 }

@@ -45,6 +45,7 @@ type finder struct {
 func inWorld(world, row string) finder { return finder{world: world, row: row} }
 func bySeed(seed uint64) finder        { return finder{seed: seed} }
 func byOutage(number uint64) finder    { return finder{seed: firstOutageSeed + number} }
+func byChange(number uint64) finder    { return finder{seed: firstChangeSeed + number} }
 
 // faultVariable is the environment variable that enables one fault in a binary built with all planted faults.
 const faultVariable = "GOJN_PLANTED_FAULT"
@@ -103,10 +104,7 @@ func findInWorld(t *testing.T, binary string, by finder) {
 // detected the fault before, which saves time until the generator changes.
 func findBySeeds(t *testing.T, binary string, by finder) {
 	var found seedResult
-	first := uint64(1)
-	if by.seed >= firstOutageSeed {
-		first += firstOutageSeed
-	}
+	first := by.seed - by.seed%firstOutageSeed + 1 // Histories, outages and changes each have their own range of seeds.
 	goOn := func(f seedResult) bool {
 		if f.Rule != "" && f.Seed < first+seedsPerFault && run(t, history.Generate(f.Seed), nil).Rule == "" {
 			found = f

@@ -37,6 +37,8 @@ type world struct {
 	restarting bool
 	// disaster is set once most nodes may lose edits. It then replaces the ledger as the judge.
 	disaster *disaster
+	// siteFiles, if not nil, has the list of nodes in each host's site files, while the set of nodes changes.
+	siteFiles map[int][]int
 	// overhear, if not nil, receives the warnings in the nodes' logs.
 	overhear func(node int, text string)
 	administration
@@ -71,6 +73,9 @@ func (r result) digest() uint64 {
 func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 	synctest.Test(t, func(*testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
+		if h.Seed >= firstChangeSeed {
+			h = forChange(h)
+		}
 		w := newWorld(ctx, h, traces)
 		for i := 0; i < len(h.Steps) && !w.failed(); i++ {
 			w.trace("%d. %s", i+1, h.Steps[i])
@@ -81,7 +86,9 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 		if !w.failed() {
 			w.trace("the faults stop")
 			w.Edits = append(w.Edits, history.Outcome{})
-			if h.Seed >= firstOutageSeed {
+			if h.Seed >= firstChangeSeed {
+				w.Outcomes = append(w.Outcomes, w.runChange(h.Seed))
+			} else if h.Seed >= firstOutageSeed {
 				w.Outcomes = append(w.Outcomes, w.runOutage(h.Seed))
 			} else if w.Outcomes = append(w.Outcomes, w.settle()); w.Outcomes[len(h.Steps)] == done {
 				w.playScript(h.Seed)

@@ -25,6 +25,8 @@ const (
 type nameNode struct {
 	world *world
 	id    int
+	// list, if not nil, has the nodes that the NameNode found in its own site files when it started.
+	list []int
 
 	mu          sync.Mutex
 	writer      *writer           // current process, or nil
@@ -146,7 +148,10 @@ func (n *nameNode) newWriter() *writer {
 	w := &writer{world: world, nameNode: n, process: &process{net: world.net, host: world.base + history.MaxNodes + n.id}}
 	w.ctx, w.end = context.WithCancel(world.ctx)
 	world.writers = append(world.writers, w)
-	for _, node := range world.nodes[:world.size] {
+	for id, node := range world.nodes[:world.size] {
+		if n.list != nil && !slices.Contains(n.list, id) {
+			continue
+		}
 		c := &channel{writer: w, node: node, queue: make(chan func(), 256)}
 		w.channels = append(w.channels, c)
 		world.tasks.Go(func() {

@@ -12,6 +12,7 @@ func commands() []*cli.Command {
 		statusCommand(),
 		safeToRestartCommand(),
 		joinCommand(),
+		changeNodesCommand(),
 		fsckCommand(),
 		backupCommand(),
 		restoreCommand(),

@@ -2,7 +2,6 @@ package maintenance
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,12 +10,11 @@ import (
 	"gojn/compat-tests/internal/hacluster"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
-	"gojn/compat-tests/internal/operator"
 )
 
-// TestAddNodes_OneToThree: the commands under "More nodes" in docs/operations.md grow one JournalNode to three under load. The
-// old node stalls during the failover, and the new active NameNode must wait for it, because no other node has the last
-// edits. The former active NameNode then restarts with the new list and takes over without the old node.
+// TestAddNodes_OneToThree: the steps of change-nodes grow one JournalNode to three under load. The old node stalls during the
+// failover, and the new active NameNode must wait for it, because no other node has the last edits. The former active NameNode then
+// restarts with the new list and takes over without the old node.
 func TestAddNodes_OneToThree(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's nodes vote whatever they know")
@@ -25,11 +23,8 @@ func TestAddNodes_OneToThree(t *testing.T) {
 }
 
 func oneToThree(t *testing.T, ctx context.Context, site *hadoop.Site) {
-	book := readRunbook(t)
-	g := newGrownCluster(t, ctx, site, book, 1, 3)
-	g.added[0].run("one-vote")
-	g.standby.run("new-list")
-	g.active.run("old-list-ends")
+	g := beginGrowth(t, ctx, site, 1, 3)
+	takeOver := g.followUntil("-transitionToActive")
 
 	old, next := g.Journals[0], g.NameNodes[1]
 	check(t, old.Pause(ctx))
@@ -44,12 +39,11 @@ func oneToThree(t *testing.T, ctx context.Context, site *hadoop.Site) {
 			t.Errorf("%s is active without the old node", next.ID)
 		}
 	}()
-	g.active.run("take-over")
+	g.do(takeOver)
 	<-waited
 	check(t, next.WaitState(ctx, "active"))
 	g.AwaitOps(50)
-	g.active.run("grown")
-	check(t, g.NameNodes[0].WaitState(ctx, "standby"))
+	g.follow()
 
 	old.Kill()
 	must(g.HAAdmin(ctx, "-failover", next.ID, g.NameNodes[0].ID))(t)
@@ -58,62 +52,19 @@ func oneToThree(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	g.Rejoin(old)
 	g.StopLoad()
 	g.CheckNothingLost()
-	for _, name := range addNodeBlocks {
-		if book.unused[name] {
-			t.Errorf("block %q was not run", name)
-		}
-	}
 }
 
-// A grownCluster is a cluster to which JournalNodes have been added.
-type grownCluster struct {
-	*hacluster.Pair
-	added           []*machine // hosts of the new JournalNodes
-	active, standby *machine   // hosts of the NameNodes, by their initial roles
-}
-
-// newGrownCluster starts a cluster under load and adds JournalNodes to it. It returns when the new nodes are running
-// and have fetched the old edits.
-func newGrownCluster(t *testing.T, ctx context.Context, site *hadoop.Site, book *runbook, before, after int) *grownCluster {
+// beginGrowth starts a cluster under load on the first nodes, and returns the change that adds the others. No standby rolls the edit log,
+// so the last edits are in an open segment, which only the old nodes have.
+func beginGrowth(t *testing.T, ctx context.Context, site *hadoop.Site, before, after int) *guidedChange {
 	t.Helper()
-	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{
-		Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, after),
-		NameNodes: hadoop.Properties{
-			"dfs.journalnode.sync.interval": "1000",
-			"dfs.ha.log-roll.period":        "-1", // Keep the last edits in an open segment, which only the old nodes have.
-		},
-	})
-	check(t, p.ListJournals(before))
-	for _, j := range p.Journals[:before] {
-		check(t, j.Start(ctx))
-	}
-	check(t, p.NameNodes[0].Format(ctx))
-	p.ActivateAndJoin()
-	p.StartLoad(hacluster.LongPause, p.Addresses()...)
-	p.AwaitOps(100)
-	return addNodes(p, book, before)
-}
-
-// addNodes adds p.Journals[before:] to the configuration, starts those nodes, and makes them join.
-func addNodes(p *hacluster.Pair, book *runbook, before int) *grownCluster {
-	p.T.Helper()
-	check(p.T, p.ListJournals(len(p.Journals)))
-	g := &grownCluster{Pair: p}
-	for _, j := range p.Journals[before:] {
-		m := newMachine(p, book, j)
-		check(p.T, m.systemctl("start", operator.JournalNodeService))
-		g.added = append(g.added, m)
-	}
-	for _, m := range g.added {
-		m.run("new-node")
-	}
-	g.active, g.standby = newNameNodeMachine(p, book, p.NameNodes[0]), newNameNodeMachine(p, book, p.NameNodes[1])
-	return g
+	r := newRunbookCluster(t, ctx, site, before, after)
+	return r.beginChange(r.Journals[:before], r.Journals)
 }
 
 // awaitRefusedVote waits up to a minute for j to log that it rejected newEpoch as a wiped node, and reports whether it
 // did.
-func (g *grownCluster) awaitRefusedVote(j *hadoop.JournalNode) bool {
+func (g *guidedChange) awaitRefusedVote(j *hadoop.JournalNode) bool {
 	for end := time.Now().Add(time.Minute); time.Now().Before(end) && g.Ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		for line := range strings.Lines(j.FullLog()) {
 			if strings.Contains(line, "request refused") && strings.Contains(line, "op=newEpoch") &&
@@ -125,65 +76,57 @@ func (g *grownCluster) awaitRefusedVote(j *hadoop.JournalNode) bool {
 	return false
 }
 
-// TestAddNodes_TwoToThree: two nodes become three without allow-vote, which is refused.
+// TestAddNodes_TwoToThree: the steps of change-nodes grow two nodes to three without allow-vote, which is refused.
 func TestAddNodes_TwoToThree(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2"}, withoutAllowVote(2, 3))
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, withoutAllowVote(2, 3))
 }
 
-// TestAddNodes_ThreeToFive: three nodes become five without allow-vote, which is refused.
+// TestAddNodes_ThreeToFive: the steps of change-nodes grow three nodes to five without allow-vote, which is refused.
 func TestAddNodes_ThreeToFive(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2"}, withoutAllowVote(3, 5))
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, withoutAllowVote(3, 5))
 }
 
 func withoutAllowVote(before, after int) harness.Scenario {
 	return func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		if harness.IsControlRun() {
-			t.Skip("Java's nodes vote whatever they know")
-		}
-		g := newGrownCluster(t, ctx, site, readRunbook(t), before, after)
-		if _, err := g.added[0].try("one-vote"); err == nil || !strings.Contains(err.Error(), "Instead, roll the edits") {
-			t.Fatalf("allow-vote on a new node: %v", err)
-		}
-		check(t, g.added[0].node.Start(ctx))
-		g.standby.run("new-list")
-		g.active.run("old-list-ends", "take-over")
-		check(t, g.NameNodes[1].WaitState(ctx, "active"))
-		g.AwaitOps(50)
-		g.active.run("grown")
-		check(t, g.NameNodes[0].WaitState(ctx, "standby"))
-		for _, j := range g.Journals[:(after-1)/2] { // The remaining majority includes all new nodes.
-			j.Kill()
-		}
-		must(g.HAAdmin(ctx, "-failover", g.NameNodes[1].ID, g.NameNodes[0].ID))(t)
-		check(t, g.NameNodes[0].WaitState(ctx, "active"))
-		g.AwaitOps(50)
-		g.StopLoad()
-		g.RollAndAwaitStandby()
-		g.CheckNamespaces()
+		g := beginGrowth(t, ctx, site, before, after)
+		g.followUntil("restart hadoop-hdfs-namenode")
+		g.mustRefuseVote(before, "Instead, roll the edits")
+		g.follow()
+		g.failOverWithoutOldNodes()
+	}
+}
+
+// mustRefuseVote requires allow-vote to fail on the node with the given index.
+func (g *guidedChange) mustRefuseVote(node int, reason string) {
+	g.T.Helper()
+	_, err := g.machines[node].shell(`journalnode allow-vote --reason test "$NS"`)
+	if err == nil || !strings.Contains(err.Error(), reason) {
+		g.T.Fatalf("allow-vote on %s: %v", g.Journals[node].Name, err)
 	}
 }
 
 // TestAddNodes_BothVote: a NameNode loses acknowledged edits if allow-vote is forced on both new nodes. That is why
-// the procedure runs it on only one.
+// change-nodes has it run on only one.
 func TestAddNodes_BothVote(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's nodes vote whatever they know")
 	}
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		g := newGrownCluster(t, ctx, site, readRunbook(t), 1, 3)
-		g.added[0].run("one-vote")
+		g := beginGrowth(t, ctx, site, 1, 3)
+		stopActive := g.followUntil("stop hadoop-hdfs-namenode")
 		third := g.Journals[2]
-		if _, err := g.added[1].try("one-vote"); err == nil || !strings.Contains(err.Error(), "without some acknowledged edits") {
-			t.Fatalf("the second new node may vote, too: %v", err)
-		}
+		g.mustRefuseVote(2, "without some acknowledged edits")
+		check(t, third.Stop())
 		g.AllowVote(third)
 		check(t, third.Start(ctx))
-		g.standby.run("new-list")
+		if advice := g.ask(); advice.Question == nil || !strings.Contains(advice.Reason, "lacks the last edits") {
+			t.Errorf("change-nodes does not notice the second vote: %+v", advice)
+		}
 		g.AwaitOps(100)
-		g.active.run("old-list-ends")
+		g.do(stopActive)
 		g.StopLoad()
 		check(t, g.Journals[0].Pause(ctx))
-		g.active.run("take-over")
+		must(g.HAAdmin(ctx, "-transitionToActive", "--forceactive", g.NameNodes[1].ID))(t)
 		g.mustHaveLost(g.NameNodes[1])
 	})
 }
@@ -196,9 +139,8 @@ func TestAddNodes_OldList(t *testing.T) {
 		t.Skip("it is about the NameNodes")
 	}
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		g := newGrownCluster(t, ctx, site, readRunbook(t), 1, 3)
-		g.added[0].run("one-vote")
-		g.standby.run("new-list")
+		g := beginGrowth(t, ctx, site, 1, 3)
+		g.followUntil("stop hadoop-hdfs-namenode")
 		first, next, old := g.NameNodes[0], g.NameNodes[1], g.Journals[0]
 		must(g.HAAdmin(ctx, "-failover", first.ID, next.ID))(t)
 		check(t, next.WaitState(ctx, "active"))
@@ -214,7 +156,7 @@ func TestAddNodes_OldList(t *testing.T) {
 }
 
 // mustHaveLost waits until n is active and checks that it lacks some acknowledged operations.
-func (g *grownCluster) mustHaveLost(n *hadoop.NameNode) {
+func (g *guidedChange) mustHaveLost(n *hadoop.NameNode) {
 	g.T.Helper()
 	check(g.T, n.WaitState(g.Ctx, "active"))
 	var v hacluster.Findings

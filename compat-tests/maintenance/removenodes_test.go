@@ -10,49 +10,57 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestRemoveNodes: the commands under "Remove nodes" in docs/operations.md shrink five JournalNodes to three, and
-// three to one, under load. Some of the remaining nodes have missed a segment and are not writing the open one.
+// TestRemoveNodes: the steps of change-nodes shrink five JournalNodes to three, and three to one, under load. Some of the remaining
+// nodes have missed a segment and are not writing the open one. If the removed nodes are added again, it notices their old directories.
 func TestRemoveNodes(t *testing.T) {
-	on := harness.Releases{Long: "3.4.2"}
+	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	on.For(t) // Skip the whole test, and not each subtest.
 	for _, nodes := range [][2]int{{5, 3}, {3, 1}} {
 		before, after := nodes[0], nodes[1]
 		t.Run(fmt.Sprint(before, "to", after), func(t *testing.T) {
 			harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 				r := newRunbookCluster(t, ctx, site, before, before)
-				spare := before / 2
-				r.leaveOut(r.Journals[:spare])
-				r.retire(r.machines[before-spare:])
-				leaving := r.Journals[after:]
-				r.relist(r.Journals[:after])
-				r.machines[0].run("all-segments")
-				r.handOver()
-				for _, j := range leaving {
-					j.Kill()
-				}
-				r.finish()
+				r.leaveOut(r.Journals[:before/2])
+				g := r.beginChange(r.Journals, r.Journals[:after])
+				r.RequireUndisturbed("nodes are stopped for good", func() { g.followUntil("restart hadoop-hdfs-namenode") })
+				g.follow()
+				r.beginChange(g.to, g.from).mustAskAboutDirectory()
+				g.failOverWithoutOldNodes()
 			})
 		})
 	}
 }
 
-// TestMoveNode: the commands under "Move a node to another host name" in docs/operations.md replace the third node
-// with a fourth under load.
+// mustAskAboutDirectory starts the new nodes, requires change-nodes to ask about their directories, and stops them again.
+func (g *guidedChange) mustAskAboutDirectory() {
+	g.T.Helper()
+	g.do(g.ask())
+	if advice := g.ask(); advice.Question == nil || !strings.Contains(advice.Question.Text, "left over from earlier") {
+		g.T.Errorf("change-nodes does not notice the old directories: %+v", advice)
+	}
+	for _, j := range g.to[len(g.from):] {
+		check(g.T, j.Stop())
+	}
+}
+
+// TestMoveNode: the steps of change-nodes replace the third node with a fourth under load. The functions in namenode-functions.sh tell the
+// two lists apart too.
 func TestMoveNode(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		r := newRunbookCluster(t, ctx, site, 3, 4)
 		r.leaveOut(r.Journals[:1])
-		r.retire(r.machines[2:3])
-		r.relist([]*hadoop.JournalNode{r.Journals[0], r.Journals[1], r.Journals[3]})
-		r.machines[3].setUp("new-name")
-		// The number of nodes is the same with either list.
-		_, err := r.machines[0].shell(`has_list "$STANDBY_WEB"`)
-		if err == nil || !strings.Contains(err.Error(), "has another list: qjournal") {
+		g := r.beginChange(r.Journals[:3], []*hadoop.JournalNode{r.Journals[0], r.Journals[1], r.Journals[3]})
+		functions := fmt.Sprintf(". '%s/packaging/namenode-functions.sh'; NODES='%s'; has_list %s",
+			must(hadoop.RepositoryRoot())(t), addresses(g.to), r.NameNodes[1].HTTP)
+		r.RequireUndisturbed("a node is stopped for good", func() { g.followUntil("restart hadoop-hdfs-namenode") })
+		if _, err := r.machines[0].shell(functions); err == nil || !strings.Contains(err.Error(), "has another list: qjournal") {
 			t.Errorf("a NameNode with the old list: %v", err)
 		}
-		r.handOver()
-		r.machines[0].run("all-segments")
-		r.finish()
+		g.follow()
+		if harness.IsLongRun() {
+			must(r.machines[0].shell(functions + "; safe_mode_ends"))(t)
+		}
+		g.failOverWithoutOldNodes()
 	})
 }
 
@@ -69,52 +77,4 @@ func (r *runbookCluster) leaveOut(nodes []*hadoop.JournalNode) {
 		check(r.T, j.Start(r.Ctx))
 	}
 	r.AwaitOps(30)
-}
-
-// retire follows the runbook to stop the given nodes permanently. The old quorum must be able to do without them.
-func (r *runbookCluster) retire(machines []*machine) {
-	r.T.Helper()
-	r.RequireUndisturbed("nodes are stopped for good", func() {
-		machines[0].run("all-segments")
-		for _, m := range machines {
-			m.run("retire")
-		}
-		machines[0].run("last-edits")
-	})
-}
-
-// relist configures the NameNodes and the given nodes to use those nodes as the quorum.
-func (r *runbookCluster) relist(nodes []*hadoop.JournalNode) {
-	r.T.Helper()
-	r.Journals = nodes
-	check(r.T, r.ListJournals(len(nodes)))
-	for _, j := range nodes {
-		check(r.T, j.Configure(r.Properties()))
-	}
-}
-
-// handOver gives both NameNodes the new list, and leaves the second one active.
-func (r *runbookCluster) handOver() {
-	r.T.Helper()
-	book := r.machines[0].book
-	newNameNodeMachine(r.Pair, book, r.NameNodes[1]).run("new-list")
-	newNameNodeMachine(r.Pair, book, r.NameNodes[0]).run("hand-over")
-	check(r.T, r.NameNodes[1].WaitState(r.Ctx, "active"))
-	r.MarkFailoverDone()
-}
-
-// finish fails over and checks that no acknowledged operation is missing. If there are several JournalNodes, it first
-// restarts them and kills the first one.
-func (r *runbookCluster) finish() {
-	r.T.Helper()
-	if len(r.Journals) > 1 {
-		r.RequireUndisturbed("the nodes get the new list", func() { r.machines[0].run("restart") })
-		r.Journals[0].Kill()
-	}
-	must(r.HAAdmin(r.Ctx, "-failover", r.NameNodes[1].ID, r.NameNodes[0].ID))(r.T)
-	check(r.T, r.NameNodes[0].WaitState(r.Ctx, "active"))
-	r.AwaitOps(50)
-	r.StopLoad()
-	r.RollAndAwaitStandby()
-	r.CheckNamespaces()
 }

@@ -74,7 +74,7 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.StopLoad()
 	p.CheckNothingLost()
 	moveDisk := []string{"new-disk", "copy-edits", "moved-edits"} // covered by the movedisk script in cmd/journalnode
-	book.requireAllRun(slices.Concat(addNodeBlocks, removeNodeBlocks, sequenceBlocks, secureBlocks, moveDisk)...)
+	book.requireAllRun(slices.Concat(changeBlocks, sequenceBlocks, secureBlocks, moveDisk)...)
 }
 
 // A runbookCluster is a cluster with a simulated machine for each JournalNode.

@@ -146,3 +146,13 @@ func TestRollAfterStart_FindsWriter(t *testing.T) {
 		check(t, deposed.WaitState(ctx, "active"))
 	})
 }
+
+// relist configures the NameNodes and the given nodes to use those nodes as the quorum.
+func (r *runbookCluster) relist(nodes []*hadoop.JournalNode) {
+	r.T.Helper()
+	r.Journals = nodes
+	check(r.T, r.ListJournals(len(nodes)))
+	for _, j := range nodes {
+		check(r.T, j.Configure(r.Properties()))
+	}
+}

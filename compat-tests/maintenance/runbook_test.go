@@ -18,6 +18,7 @@ import (
 	"gojn/compat-tests/internal/hacluster"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/operator"
+	"gojn/internal/admin/remedy"
 )
 
 // secureBlocks names the runbook blocks that apply only to secure clusters.
@@ -26,11 +27,8 @@ var secureBlocks = []string{"login"}
 // sequenceBlocks names the runbook blocks that TestProceduresInSequence runs and TestRollingReplacement does not.
 var sequenceBlocks = []string{"restart", "join"}
 
-// addNodeBlocks names the runbook blocks that TestAddNodes_OneToThree runs.
-var addNodeBlocks = []string{"new-node", "one-vote", "new-list", "old-list-ends", "take-over", "grown"}
-
-// removeNodeBlocks names the additional runbook blocks that TestRemoveNodes and TestMoveNode run.
-var removeNodeBlocks = []string{"all-segments", "retire", "last-edits", "hand-over", "new-name"}
+// changeBlocks names the runbook blocks that the tests of adding, removing and moving nodes run.
+var changeBlocks = []string{"change"}
 
 // A runbook holds the shell blocks of docs/operations.md, keyed by the name in the comment above each block.
 type runbook struct {
@@ -63,8 +61,6 @@ func readRunbook(t *testing.T) *runbook {
 	if fences := strings.Count(text, "```sh"); fences != len(b.blocks) || len(b.blocks) == 0 {
 		t.Fatalf("the runbook has %d blocks of commands, %d of them with a name", fences, len(b.blocks))
 	}
-	// Nothing is installed here, so the shell reads the file that scripts/install.sh copies.
-	b.blocks["functions"] = strings.ReplaceAll(b.blocks["functions"], "/usr/share/gojn/", "'"+root+"'/packaging/")
 	return b
 }
 
@@ -108,6 +104,15 @@ type machine struct {
 	server    *httptest.Server
 }
 
+// fakeSystemctl passes its verb and unit to a URL. The flag --now becomes a second call.
+const fakeSystemctl = `#!/bin/sh -e
+case "$1 ${2:-}" in
+'enable --now') "$0" enable "$3" && exec "$0" start "$3" ;;
+'disable --now') "$0" disable "$3" && exec "$0" stop "$3" ;;
+*) exec curl -q -sSf -m 170 "%s/$1/${2:-}" ;;
+esac
+`
+
 // systemctlRequest is one call of systemctl.
 type systemctlRequest struct {
 	verb, unit string
@@ -120,8 +125,8 @@ func newMachine(p *hacluster.Pair, book *runbook, node *hadoop.JournalNode) *mac
 	return newMachineAt(p, book, node.Name, node)
 }
 
-// newNameNodeMachine returns a machine that hosts a NameNode. It uses the variables and configuration of the last
-// JournalNode.
+// newNameNodeMachine returns a machine that hosts a NameNode. It has that NameNode's configuration, and the other
+// variables of the last JournalNode.
 func newNameNodeMachine(p *hacluster.Pair, book *runbook, name *hadoop.NameNode) *machine {
 	p.T.Helper()
 	m := newMachineAt(p, book, name.ID, p.Journals[len(p.Journals)-1])
@@ -143,7 +148,7 @@ func newMachineAt(p *hacluster.Pair, book *runbook, name string, node *hadoop.Jo
 	check(p.T, p.WriteHDFS(m.tools))
 	m.server = httptest.NewServer(http.HandlerFunc(m.serveSystemctl))
 	p.T.Cleanup(m.server.Close)
-	script := fmt.Sprintf("#!/bin/sh\n# Stands in for systemd's.\nexec curl -q -sSf -m 170 \"%s/$1/${2:-}\"\n", m.server.URL)
+	script := fmt.Sprintf(fakeSystemctl, m.server.URL)
 	check(p.T, os.WriteFile(filepath.Join(m.tools, "systemctl"), []byte(script), 0o755))
 	const gojnSwitch = "#!/bin/sh -e\n[ $1 = to-java ] || journalnode check\n" +
 		"[ $1 = check ] || systemctl $1 " + operator.JournalNodeService + "\n"
@@ -164,16 +169,20 @@ func (m *machine) variables() map[string]string {
 			from = append(from, filepath.Join(j.Edits, hadoop.JournalID))
 		}
 	}
+	conf := m.node.ConfDir()
+	if m.hostedNameNode != nil {
+		conf = m.hostedNameNode.ConfDir()
+	}
 	var admin string
 	if m.Realm != nil {
 		admin = m.Realm.Superuser
 	}
 	return map[string]string{
 		"HADOOP_USER_NAME": harness.Superuser(m.T), "ADMIN": "hdfs", "ADMIN_KEYTAB": admin,
-		"HADOOP_CONF_DIR": m.node.ConfDir(), "NS": hadoop.JournalID, "NODES": strings.Join(nodes, " "),
+		"HADOOP_CONF_DIR": conf, "NS": hadoop.JournalID, "NODES": strings.Join(nodes, " "),
 		"NODE": m.node.RPC, "JN_DIR": m.node.Edits,
 		"JN_USER": harness.Superuser(m.T), "JN_GROUP": primaryGroup(m.T), "FROM": strings.Join(from, " "),
-		"ACTIVE": m.NameNodes[0].ID, "STANDBY": m.NameNodes[1].ID, "ACTIVE_WEB": m.NameNodes[0].HTTP, "STANDBY_WEB": m.NameNodes[1].HTTP,
+		"NEW_NODES": "", // A guided change sets both lists itself.
 	}
 }
 
@@ -218,7 +227,6 @@ func (m *machine) shell(commands string) (string, error) {
 	if len(names) != len(values) {
 		m.T.Fatalf("the runbook has %d variables, the test %d", len(names), len(values))
 	}
-	script.WriteString(m.book.block("functions"))
 	if m.Realm != nil {
 		script.WriteString(m.book.block("login"))
 	}
@@ -261,6 +269,9 @@ func (m *machine) systemctl(verb, unit string) error {
 	if unit == operator.NameNodeService && m.hostedNameNode != nil {
 		return m.controlNameNode(verb)
 	}
+	if unit == remedy.ZKFCUnit && m.hostedNameNode != nil {
+		return m.controlZKFC(verb)
+	}
 	for _, j := range m.Journals {
 		if verb == "restart" && unit == operator.JournalNodeService+"@"+j.RPC { // sent by the ssh stub
 			return errors.Join(j.Stop(), j.Start(m.Ctx))
@@ -283,7 +294,12 @@ func (m *machine) systemctl(verb, unit string) error {
 		m.enabled = verb == "enable"
 		return nil
 	case "stop":
+		if !harness.IsRunning(m.node.Process) {
+			return nil
+		}
 		return m.node.Stop()
+	case "restart":
+		return errors.Join(m.node.Stop(), m.start())
 	case "start":
 		if m.node.Process != nil && m.node.Running() {
 			return nil
@@ -312,6 +328,18 @@ func (m *machine) controlNameNode(verb string) error {
 	}
 	if verb == "start" || verb == "restart" {
 		return m.hostedNameNode.Start(m.Ctx)
+	}
+	return nil
+}
+
+// controlZKFC starts or stops the ZKFC of the machine's NameNode.
+func (m *machine) controlZKFC(verb string) error {
+	i := slices.Index(m.AllNameNodes(), m.hostedNameNode)
+	switch running := harness.IsRunning(m.Controllers[i]); {
+	case verb == "start" && !running:
+		return m.StartController(i)
+	case verb == "stop" && running:
+		return m.Controllers[i].Stop()
 	}
 	return nil
 }

@@ -66,9 +66,10 @@ func proceduresInSequence(t *testing.T, ctx context.Context, site *hadoop.Site) 
 	})
 
 	p.Journals = five
-	g := addNodes(p, book, 3)
-	g.standby.run("new-list")
-	g.active.run("old-list-ends", "take-over", "grown")
+	for _, j := range five[3:] {
+		r.machines = append(r.machines, newMachine(p, book, j))
+	}
+	r.beginChange(five[:3], five).follow()
 	p.AwaitOps(50)
 	p.StopLoad()
 	typed("journalnode fsck --repair; journalnode status | grep '5 of 5 nodes receive'")

@@ -60,6 +60,7 @@ type Cluster struct {
 	missedBySearch map[peers.Peer]bool // nodes that did not respond to the last search for all journals
 	nameservices   *sync.Map           // the nameservice of each peers.Journal that a NameNode has confirmed
 	peers          *peers.Peers
+	peersConfig    peers.Config
 	tls            *ssl.NodeClient
 	logins
 }
@@ -86,6 +87,7 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 		Listen: peers.ListenAddress(ctx, s.RPC.Listen())}
 	c.node.Secure(&config)
 	c.peers = peers.New(config)
+	c.peersConfig = config
 	configured, errs := c.peers.Journals()
 	if o.OnlyLocal {
 		if local := c.localJournals(ctx, configured); len(local) > 0 {

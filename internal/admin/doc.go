@@ -13,6 +13,7 @@
 //	cluster.go       Cluster and its options
 //	login.go         Kerberos credentials
 //	discover.go      discovery of journals that are missing from the configuration
+//	lists.go         other lists of nodes than the configured one, and the list that each daemon runs with
 //	retire.go        the check that a journal has no NameNode any more
 //
 // These files query JournalNodes:

@@ -189,9 +189,9 @@ func (c *Cluster) probePort(ctx context.Context, address string) (netip.Addr, er
 	return tcp.AddrPort().Addr().Unmap(), err
 }
 
-// probeZKFC returns the state of the ZKFC at address. A reachable host responds at once, so it does not wait long for a
+// ProbeZKFC returns the state of the ZKFC at address. A reachable host responds at once, so it does not wait long for a
 // port that a firewall hides.
-func (c *Cluster) probeZKFC(ctx context.Context, address string) ZKFCState {
+func (c *Cluster) ProbeZKFC(ctx context.Context, address string) ZKFCState {
 	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
 	switch _, err := c.probePort(ctx, address); {

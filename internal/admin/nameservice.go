@@ -93,7 +93,7 @@ func (c *Cluster) claimOf(ctx context.Context, n NameNode, j peers.Journal) clai
 		return claimsNothing
 	}
 	nodes, _ := c.peers.All(ctx, j) // polling the JournalNodes reports the same error
-	isListed := func(node peers.Peer) bool { return c.isAmong(ctx, node, peers.NodesOf(uri)) }
+	isListed := func(node peers.Peer) bool { return c.IsAmong(ctx, node, peers.NodesOf(uri)) }
 	switch {
 	case listsJournal(uri, j.ID) && slices.ContainsFunc(nodes, isListed):
 		return claimsJournal

@@ -31,7 +31,7 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 	var wg sync.WaitGroup
 	for i, n := range all {
 		if n.AutomaticFailover && n.State != NameNodeObserver {
-			wg.Go(func() { all[i].ZKFC = c.probeZKFC(ctx, n.ZKFCAddress) })
+			wg.Go(func() { all[i].ZKFC = c.ProbeZKFC(ctx, n.ZKFCAddress) })
 		}
 		if !n.hasLoaded() {
 			continue
@@ -135,12 +135,12 @@ func (c *Cluster) confMayListAll(ctx context.Context, j peers.Journal, n NameNod
 	uris := regexp.MustCompile(`qjournal://[^/<"]*/`+regexp.QuoteMeta(j.ID)+`\b`).FindAllString(string(conf.body), -1)
 	return slices.ContainsFunc(uris, func(uri string) bool {
 		named := peers.NodesOf(uri)
-		return !slices.ContainsFunc(nodes, func(node peers.Peer) bool { return !c.isAmong(ctx, node, named) })
+		return !slices.ContainsFunc(nodes, func(node peers.Peer) bool { return !c.IsAmong(ctx, node, named) })
 	})
 }
 
-// isAmong reports whether any entry in names matches the node's name, or resolves locally to one of its addresses.
-func (c *Cluster) isAmong(ctx context.Context, node peers.Peer, names []peers.Peer) bool {
+// IsAmong reports whether any entry in names matches the node's name, or resolves locally to one of its addresses.
+func (c *Cluster) IsAmong(ctx context.Context, node peers.Peer, names []peers.Peer) bool {
 	addrs := c.peers.Addresses(ctx, node)
 	return slices.ContainsFunc(names, func(name peers.Peer) bool {
 		return Node{Peer: node}.Is(name.String()) ||

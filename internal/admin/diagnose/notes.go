@@ -49,7 +49,7 @@ func (d Diagnosis) notes(s admin.Snapshot) []string {
 	notes := append([]string{DescribeUnknownNameNodes(s.NameNodesErr), d.nameNodesNote(), d.zkfcNote()}, d.stuckStandbyNotes()...)
 	notes = append(notes, d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now))
 	notes = append(notes, d.versionNotes()...)
-	notes = append(notes, d.formatNote(), d.holesNote())
+	notes = append(notes, d.formatNote(), d.holesNote(), d.otherListNote())
 	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })
 }
 

@@ -22,6 +22,16 @@ func findOtherLists(d Diagnosis) []Finding {
 	return findings
 }
 
+// ChangeNodesNote ends a note about daemons whose lists of nodes differ. The ordinary advice would undo parts of a change.
+const ChangeNodesNote = "If the set of nodes is being changed, follow 'journalnode change-nodes' instead of this command"
+
+func (d Diagnosis) otherListNote() string {
+	if len(d.WithOtherLists()) == 0 {
+		return ""
+	}
+	return "the NameNodes and the site files do not all have the same list of JournalNodes. " + ChangeNodesNote
+}
+
 // WithOtherLists returns the NameNodes whose list of JournalNodes differs from the site files. It ignores a list of the
 // same length with which the active NameNode reaches all configured nodes, because that list merely uses different
 // addresses for the same nodes.

@@ -54,9 +54,6 @@ func ReadHTTPInfo(ctx context.Context, client nodeclient.Client) (*HTTPInfo, err
 			SystemProperties []struct{ Key, Value string }
 		}
 	}
-	var conf struct {
-		Properties []struct{ Key, Value, Resource string }
-	}
 	if err := getJSON(ctx, client, "/jmx?qry=Hadoop:service=JournalNode,name=JournalNodeInfo", &info); err != nil {
 		return nil, err
 	}
@@ -66,16 +63,17 @@ func ReadHTTPInfo(ctx context.Context, client nodeclient.Client) (*HTTPInfo, err
 	if len(info.Beans) != 1 || len(runtime.Beans) != 1 {
 		return nil, fmt.Errorf("%s/jmx does not have the MBeans of a Java JournalNode", client.URL)
 	}
-	if err := getJSON(ctx, client, "/conf?format=json", &conf); err != nil {
+	conf, err := ReadConf(ctx, client)
+	if err != nil {
 		return nil, err
 	}
 	var journals map[string]struct{ Formatted string }
-	err := json.Unmarshal([]byte(info.Beans[0].JournalsStatus), &journals)
-	if err != nil || len(conf.Properties) == 0 {
+	err = json.Unmarshal([]byte(info.Beans[0].JournalsStatus), &journals)
+	if err != nil || len(conf) == 0 {
 		return nil, errors.New(client.URL + " does not report its journals or its configuration")
 	}
 	jvm := runtime.Beans[0]
-	p := &HTTPInfo{Options: jvm.InputArguments, Properties: map[string]string{}, Conf: map[string]Value{}}
+	p := &HTTPInfo{Options: jvm.InputArguments, Properties: map[string]string{}, Conf: conf}
 	var memory struct {
 		Beans []struct{ HeapMemoryUsage struct{ Max int64 } }
 	}
@@ -95,15 +93,27 @@ func ReadHTTPInfo(ctx context.Context, client nodeclient.Client) (*HTTPInfo, err
 	}
 	unformatted := func(jid string) bool { return journals[jid].Formatted != "true" }
 	p.Journals = slices.DeleteFunc(slices.Sorted(maps.Keys(journals)), unformatted)
+	return p, nil
+}
+
+// ReadConf returns the configuration with which a Hadoop daemon or a gojn node runs, according to its /conf endpoint.
+func ReadConf(ctx context.Context, client nodeclient.Client) (map[string]Value, error) {
+	var conf struct {
+		Properties []struct{ Key, Value, Resource string }
+	}
+	if err := getJSON(ctx, client, "/conf?format=json", &conf); err != nil {
+		return nil, err
+	}
+	values := map[string]Value{}
 	for _, c := range conf.Properties {
-		p.Conf[c.Key] = Value{
+		values[c.Key] = Value{
 			Text:    strings.TrimSpace(c.Value),
 			Default: strings.HasSuffix(c.Resource, "-default.xml"),
 			Hidden:  c.Value == "<redacted>" || c.Value == "******",
 			Unknown: c.Resource == "programmatically" || c.Resource == "programatically", //nolint:misspell // Hadoop 2.x's spelling
 		}
 	}
-	return p, nil
+	return values, nil
 }
 
 // getJSON fetches an endpoint and decodes its JSON response. It sets the Accept header because Hadoop 3.x reads that

@@ -1,7 +1,7 @@
 // Package remedy turns the findings of package diagnose into advice for an operator. It performs no I/O.
 //
-// Apart from the plans of restore, only this package recommends a step that can lose edits. Starting a NameNode is such a step.
-// The advice follows six rules:
+// Apart from package change and the plans of restore, only this package recommends a step that can lose edits. Starting a NameNode is
+// such a step. The advice follows six rules:
 //
 //  1. Each kind of destructive step has one constructor, which checks the step's precondition. The constructors are in stopnode.go and
 //     namenodes.go.
@@ -97,6 +97,7 @@ const (
 	OldList         Section = "troubleshooting.md#a-namenode-has-an-old-list-of-journalnodes"
 	DeadActive      Section = "troubleshooting.md#the-active-namenode-seems-dead"
 	CannotRead      Section = "troubleshooting.md#a-standby-cannot-read"
+	ChangeNodes     Section = "operations.md#change-the-set-of-nodes"
 	Diverged        Section = "fsck.md#diverged-edit-logs"
 	LostEdits       Section = "fsck.md#when-edits-are-lost"
 	CopiedFiles     Section = "monitoring.md#voteerror"

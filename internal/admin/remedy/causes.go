@@ -265,9 +265,10 @@ func (a adviser) forHole(hole storage.Range) Advice {
 func (a adviser) forOtherList(n admin.NameNode) Advice {
 	show := run(a.hostOf(n), showNodeList)
 	if n.State == admin.NameNodeActive { // The safe way to restart an active NameNode depends on how the list changed.
-		return show.thenAsk(OldList, "Are you adding, removing or moving nodes, or are the site files of one host outdated?")
+		return show.thenAsk(OldList, "Are you adding, removing or moving nodes, or are the site files of one host outdated? "+
+			"In the first case, continue with 'journalnode change-nodes'.")
 	}
-	advice := a.restartNameNode(n, "restart only if this NameNode's site files list the right JournalNodes")
+	advice := a.restartNameNode(n, "restart only if this NameNode's site files list the right JournalNodes, and not during change-nodes")
 	advice.Next = run(a.hostOf(n), append(show.Next, advice.Next...)...).Next
 	return advice
 }

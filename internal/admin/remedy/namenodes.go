@@ -15,8 +15,8 @@ import (
 
 // The systemd units of a packaged Hadoop installation.
 const (
-	nameNodeUnit = "hadoop-hdfs-namenode"
-	zkfcUnit     = "hadoop-hdfs-zkfc"
+	NameNodeUnit = "hadoop-hdfs-namenode"
+	ZKFCUnit     = "hadoop-hdfs-zkfc"
 )
 
 // roll advises rolling the edit log, provided that the active NameNode will survive the roll. The advice is empty if no
@@ -43,7 +43,7 @@ func (a adviser) roll() Advice {
 	}
 	switch {
 	case authority != "":
-		return run("", Step{Command: dfsadmin(authority) + " -rollEdits"})
+		return run("", Step{Command: DFSAdmin(authority) + " -rollEdits"})
 	case len(a.Others) > 0: // fs.defaultFS may name another nameservice.
 		return ask(StatusCommand, "A node needs an edit log roll. Which nameservice writes to %s?", a.Journal)
 	}
@@ -67,7 +67,7 @@ func (a adviser) saveNamespace(n admin.NameNode) Advice {
 		return ask(SaveNamespace, "NameNode %s must save its namespace, but %v. Is a save already in progress? "+
 			"Do not restart the NameNode.", n.Name(), err)
 	}
-	command := dfsadmin(n.Address) // With the nameservice, dfsadmin would call all NameNodes.
+	command := DFSAdmin(n.Address) // With the nameservice, dfsadmin would call all NameNodes.
 	if n.SafeMode {
 		return run("", Step{Command: command + " -saveNamespace"})
 	}
@@ -95,7 +95,7 @@ func (a adviser) restartNameNode(n admin.NameNode, note string) Advice {
 		return ask(RestartNameNode, "NameNode %s needs a restart, but a rolling upgrade may be in progress. "+
 			"With which release and options must it start?", n.Name())
 	}
-	return run(a.hostOf(n), Step{Command: "systemctl restart " + nameNodeUnit, Note: note})
+	return run(a.hostOf(n), Step{Command: "systemctl restart " + NameNodeUnit, Note: note})
 }
 
 // bootstrap returns the steps that back up the name directory of the standby target, and then replace its contents with
@@ -135,10 +135,10 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 	return run(a.hostOf(target),
 		Step{Command: "ls OWN_DIR/current/VERSION",
 			Note: "replace OWN_DIR with dfs.namenode.name.dir; if dfs.namenode.edits.dir is separate, back it up first"},
-		Step{Command: "systemctl stop " + nameNodeUnit},
+		Step{Command: "systemctl stop " + NameNodeUnit},
 		Step{Command: "cp -a OWN_DIR/. OWN_DIR.$(date +%s)"},
 		Step{Command: asOwner("OWN_DIR", "hdfs namenode -bootstrapStandby -force")},
-		Step{Command: "systemctl start " + nameNodeUnit})
+		Step{Command: "systemctl start " + NameNodeUnit})
 }
 
 // failOver advises a failover to bring back a node that rejects the writer because it has promised a higher epoch. The
@@ -176,7 +176,7 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	if active.AutomaticFailover {
 		note += ". First start the ZKFCs, if you have stopped them"
 	}
-	return run("", Step{Command: haadmin(active) + " -failover " + shell.Quote(active.ID) + " " + shell.Quote(standbys[0].ID), Note: note})
+	return run("", Step{Command: HAAdmin(active) + " -failover " + shell.Quote(active.ID) + " " + shell.Quote(standbys[0].ID), Note: note})
 }
 
 // activate returns the advice for making a NameNode active when none is. Any NameNode that can read the journal will
@@ -193,11 +193,11 @@ func (a adviser) activate() Advice {
 		return ask(AfterInitialize, "A format has replaced this namespace's edits up to txid %d, and the journal now ends before that. "+
 			"Were those edits dropped on purpose, and which NameNode was active last?", a.ReplacedUpTo())
 	case len(standbys) > 0 && standbys[0].AutomaticFailover:
-		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + zkfcUnit,
+		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + ZKFCUnit,
 			Note: "if the ZKFC is already running, check its log and ZooKeeper. " +
 				"Start the other ZKFCs when 'journalnode status' exits with 0"})
 	case len(standbys) > 0:
-		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
+		return run("", Step{Command: HAAdmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
 	case len(starting) > 0:
 		return waitForStart(starting[0])
 	case len(stuck) > 0 && len(a.NameNodesIn(admin.NameNodeDown)) == 0:
@@ -217,7 +217,7 @@ func (a adviser) stopZKFCs(nameNodes []admin.NameNode) Advice {
 	var advice Advice
 	for _, group := range [][]admin.NameNode{others, active} {
 		if len(group) > 0 {
-			advice.Next = append(advice.Next, Step{On: a.hostsOf(group), Command: "systemctl stop " + zkfcUnit,
+			advice.Next = append(advice.Next, Step{On: a.hostsOf(group), Command: "systemctl stop " + ZKFCUnit,
 				Note: "a ZKFC could activate a NameNode that lacks edits"})
 		}
 	}
@@ -235,7 +235,7 @@ func (a adviser) formatNewCluster() Advice {
 		return run(a.hostsOf(nameNodes),
 			Step{Command: "ls -d OWN_DIR", Note: "for a new cluster; replace OWN_DIR with dfs.namenode.name.dir, which its user must own"},
 			Step{Command: asOwner("OWN_DIR", command)},
-			Step{Command: "systemctl start " + nameNodeUnit}).Next
+			Step{Command: "systemctl start " + NameNodeUnit}).Next
 	}
 	steps := prepareAndStart(a.NameNodes[:1], format)
 	if len(a.NameNodes) > 1 {
@@ -270,7 +270,7 @@ func (a adviser) startNameNodes() Advice {
 			"lose newer edits. Has each stopped NameNode (%s) been active or bootstrapped since the format?", replaced, hosts)
 	}
 	return run(hosts,
-		Step{Command: "systemctl start " + nameNodeUnit, Note: "if the NameNode aborts again, look up its error in troubleshooting.md"})
+		Step{Command: "systemctl start " + NameNodeUnit, Note: "if the NameNode aborts again, look up its error in troubleshooting.md"})
 }
 
 func waitForStart(n admin.NameNode) Advice {
@@ -310,8 +310,10 @@ func (a adviser) hostsOf(nameNodes []admin.NameNode) string {
 	return joinNames(hosts)
 }
 
-func dfsadmin(authority string) string {
+// DFSAdmin returns the beginning of a dfsadmin command for a nameservice, or for the NameNode at an address.
+func DFSAdmin(authority string) string {
 	return "hdfs dfsadmin -fs " + shell.Quote("hdfs://"+authority)
 }
 
-func haadmin(n admin.NameNode) string { return "hdfs haadmin -ns " + shell.Quote(n.Nameservice) }
+// HAAdmin returns the beginning of an haadmin command for the nameservice of n.
+func HAAdmin(n admin.NameNode) string { return "hdfs haadmin -ns " + shell.Quote(n.Nameservice) }

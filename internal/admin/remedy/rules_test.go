@@ -136,8 +136,8 @@ func checkPreconditions(d diagnose.Diagnosis, facts Facts, advice Advice) string
 		noUpgrade := facts.RollingUpgrade == quorum.No
 		for command, safe := range map[string]bool{
 			"-bootstrapStandby -force": len(active) == 1 && !slices.ContainsFunc(d.NameNodes, badSource) && !d.Has(diagnose.StandbyAhead),
-			"stop " + nameNodeUnit:     noUpgrade && target.ID != "" && target.State != admin.NameNodeActive && target.State != admin.NameNodeUnknown,
-			"restart " + nameNodeUnit:  noUpgrade && target.HasReported() && cannotWrite && (len(active) > 1 || d.HasAllEditsAfter(target.CheckpointTxID)),
+			"stop " + NameNodeUnit:     noUpgrade && target.ID != "" && target.State != admin.NameNodeActive && target.State != admin.NameNodeUnknown,
+			"restart " + NameNodeUnit:  noUpgrade && target.HasReported() && cannotWrite && (len(active) > 1 || d.HasAllEditsAfter(target.CheckpointTxID)),
 			"-safemode":                target.HasReported() && !target.SafeMode,
 			"-saveNamespace":           target.State != admin.NameNodeActive || (d.CheckRoll() == nil && !d.MayBeDeposed(target)),
 			"ns1 -rollEdits":           d.CheckRoll() == nil,
@@ -191,7 +191,7 @@ func checkMajority(d diagnose.Diagnosis, advice Advice) string {
 
 // checkHosts checks the parts of rule 4 that a single shell cannot show.
 func checkHosts(d diagnose.Diagnosis, advice Advice) string {
-	for len(advice.Next) > 0 && advice.Next[0].Command == "systemctl stop "+zkfcUnit { // No later step is harmful if this one fails.
+	for len(advice.Next) > 0 && advice.Next[0].Command == "systemctl stop "+ZKFCUnit { // No later step is harmful if this one fails.
 		advice.Next = advice.Next[1:]
 	}
 	for i, step := range advice.Next {
@@ -222,7 +222,7 @@ func checkChoice(d diagnose.Diagnosis, advice Advice) string {
 		if choosesNameNode.MatchString(step.Command) {
 			return "a step can make a NameNode active while edits are in danger"
 		}
-		if zkfcRuns && (step.Command != "systemctl stop "+zkfcUnit || advice.Question != nil) {
+		if zkfcRuns && (step.Command != "systemctl stop "+ZKFCUnit || advice.Question != nil) {
 			return "the ZKFCs are not stopped first"
 		}
 	}

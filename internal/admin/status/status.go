@@ -36,6 +36,7 @@ func Report(ctx context.Context, c *admin.Cluster) ([]Status, error) {
 	if !journals[0].OK() {
 		shared = examineAllJournals(ctx, c, journals)
 	}
+	noteOtherNodeLists(ctx, c, journals)
 	report := make([]Status, len(journals))
 	var group errgroup.Group
 	group.SetLimit(maxConcurrentJournals)
@@ -50,6 +51,33 @@ func Report(ctx context.Context, c *admin.Cluster) ([]Status, error) {
 	}
 	postponeConflicts(report)
 	return report, nil
+}
+
+// noteOtherNodeLists adds a note to each journal in which a node runs with another list than the site files have. That is no fault,
+// because the node still serves the NameNodes.
+func noteOtherNodeLists(ctx context.Context, c *admin.Cluster, journals []diagnose.Diagnosis) {
+	var responding []diagnose.Node
+	for _, d := range journals {
+		responding = append(responding, d.Select(func(n diagnose.Node) bool { return n.Error == "" && n.Formatted })...)
+	}
+	lists := byAddress(responding, func(n diagnose.Node) admin.RunningLists {
+		lists, _ := c.QueryLists(ctx, n.Node) // Only administrators may be allowed to read /conf.
+		return lists
+	})
+	for i, d := range journals {
+		keys, uri := c.ListKeys(d.Polls.Now.Journal)
+		if len(keys) == 0 || len(d.WithOtherLists()) > 0 {
+			continue
+		}
+		differing := d.Select(func(n diagnose.Node) bool {
+			running := lists[n.Address].NodesOf(d.Journal, keys[0])
+			return running != nil && !c.SameNodes(ctx, running, peers.NodesOf(uri))
+		})
+		if len(differing) > 0 {
+			journals[i].Notes = append(d.Notes, fmt.Sprintf("the list of JournalNodes in the site files is not that of %s. %s",
+				strings.Join(diagnose.Addresses(differing), ", "), diagnose.ChangeNodesNote))
+		}
+	}
 }
 
 // examineAllJournals returns the facts that the advice for all journals shares. Facts.Others contains the diagnosis of

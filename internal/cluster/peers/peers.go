@@ -197,6 +197,15 @@ func (p *Peers) All(ctx context.Context, j Journal) ([]Peer, error) {
 	return all, nil
 }
 
+// Key returns the configuration key that lists the nodes of a journal, and its value. It returns empty strings if there is none, as for
+// a journal that was passed to Assume.
+func (p *Peers) Key(j Journal) (key, uri string) {
+	if q, err := p.findNodeList(j); err == nil && q.journalID == j.ID {
+		return q.key, q.value
+	}
+	return "", ""
+}
+
 // FindDuplicates finds nodes that are listed more than once. The result maps the index of each repeated entry to an earlier
 // entry for the same node. Two entries match if they share a port and an address, or have the same process ID. The
 // process function returns the process ID for an index, or "" if it is unknown.

@@ -109,3 +109,28 @@ func NodesOf(uri string) []Peer {
 	q, _ := parseNodeList("", uri)
 	return q.nodes
 }
+
+// ParseNodes parses a list of nodes that an operator has typed: a qjournal URI, or addresses separated by commas, semicolons or spaces.
+func ParseNodes(text string) ([]Peer, error) {
+	if authority, isURI := strings.CutPrefix(text, scheme); isURI {
+		text, _, _ = strings.Cut(authority, "/")
+	}
+	var nodes []Peer
+	for item := range strings.FieldsFuncSeq(text, func(r rune) bool { return strings.ContainsRune(",; \t\n", r) }) {
+		peer, err := parseNode(item)
+		if err != nil {
+			return nil, fmt.Errorf("'%s': %w", item, err)
+		}
+		nodes = append(nodes, peer)
+	}
+	return nodes, nil
+}
+
+// URI returns the value of dfs.namenode.shared.edits.dir for journal jid on the given nodes.
+func URI(nodes []Peer, jid string) string {
+	var addresses []string
+	for _, n := range nodes {
+		addresses = append(addresses, n.String())
+	}
+	return scheme + strings.Join(addresses, ";") + "/" + url.PathEscape(jid)
+}

@@ -27,8 +27,8 @@ var riskySteps = regexp.MustCompile(`(?i)` + strings.Join([]string{
 // prohibition matches the beginning of a clause that warns against the step that follows.
 var prohibition = regexp.MustCompile(`(?i)(do not|never|before you) ?$`)
 
-// advisers lists the code that may recommend a risky step: status, and the plans of restore.
-var advisers = []string{"internal/admin/remedy/", "internal/admin/backup/steps.go", "cmd/journalnode/restore.go"}
+// advisers lists the code that may recommend a risky step: status, change-nodes, and the plans of restore.
+var advisers = []string{"internal/admin/remedy/", "internal/admin/change/", "internal/admin/backup/steps.go", "cmd/journalnode/restore.go"}
 
 // mayNameRiskyStep maps each other file and text that riskySteps matches to the reason why that is no recommendation, or why it
 // cannot be reworded.

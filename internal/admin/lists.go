@@ -1,0 +1,114 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin/javanode"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
+)
+
+const sharedEditsKey = "dfs.namenode.shared.edits.dir"
+
+// ListKeys returns the URI that lists the nodes of journal j, and the keys that have this value. The key that the NameNodes use comes
+// first. There are no keys if the site files do not list the journal.
+func (c *Cluster) ListKeys(j peers.Journal) (keys []string, uri string) {
+	used, uri := c.peers.Key(j)
+	if used == "" {
+		return nil, ""
+	}
+	keys = []string{used}
+	values := map[string]string{sharedEditsKey: c.Settings.SharedEdits.Base}
+	for suffix, value := range c.Settings.SharedEdits.BySuffix {
+		values[sharedEditsKey+"."+suffix] = value
+	}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if key != used && values[key] == uri {
+			keys = append(keys, key)
+		}
+	}
+	return keys, uri
+}
+
+// WithNodes returns a Cluster that has only journal j, on the given nodes instead of the configured ones.
+func (c *Cluster) WithNodes(j peers.Journal, nodes []peers.Peer) *Cluster {
+	other := *c
+	other.peersConfig.SharedEdits = hadoopconf.SharedEdits{Base: peers.URI(nodes, j.ID)}
+	other.peers = peers.New(other.peersConfig)
+	other.Journals = []peers.Journal{j}
+	other.configured = other.Journals
+	return &other
+}
+
+// SameNodes reports whether two lists lead to the same nodes, in any order and perhaps under different names.
+func (c *Cluster) SameNodes(ctx context.Context, a, b []peers.Peer) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(node peers.Peer) bool { return !c.IsAmong(ctx, node, b) })
+}
+
+// NameNodeUses reports whether the running NameNode n uses exactly the given JournalNodes. The addresses to which it connects decide,
+// as far as possible. Only if one of the nodes has no address among them do the names in its configuration decide, because that node
+// may have left DNS, or the NameNode may reach it over another network.
+func (c *Cluster) NameNodeUses(ctx context.Context, n NameNode, nodes []peers.Peer) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	var status string
+	if err := c.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "NameJournalStatus", &status); err != nil {
+		return false, err
+	}
+	used := parseJournalStatus(status)
+	isUnused := func(node peers.Peer) bool {
+		return !slices.ContainsFunc(c.peers.Addresses(ctx, node), func(a netip.AddrPort) bool { return slices.Contains(used, a) })
+	}
+	switch {
+	case used != nil && len(used) != len(nodes):
+		return false, nil
+	case !slices.ContainsFunc(nodes, isUnused):
+		return true, nil
+	}
+	client, err := c.HTTP(ctx, n.URL)
+	if err != nil {
+		return false, err
+	}
+	conf, err := javanode.ReadConf(ctx, client)
+	// NameNode.initializeGenericKeys has put the NameNode's own value into the key without a suffix.
+	return c.SameNodes(ctx, peers.NodesOf(conf[sharedEditsKey].Text), nodes), err
+}
+
+// RunningLists holds the values of dfs.namenode.shared.edits.dir and its variants with which a JournalNode was started, by key.
+type RunningLists map[string]string
+
+// QueryLists returns the lists of nodes with which node n runs.
+func (c *Cluster) QueryLists(ctx context.Context, n Node) (RunningLists, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	client, err := c.findHTTP(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	conf, err := javanode.ReadConf(ctx, client)
+	if err == nil && len(conf) == 0 {
+		err = errors.New(client.URL + "/conf is empty")
+	}
+	lists := RunningLists{}
+	for key, value := range conf {
+		if strings.HasPrefix(key, sharedEditsKey) {
+			lists[key] = value.Text
+		}
+	}
+	return lists, err
+}
+
+// NodesOf returns the nodes of journal jid, or nil if no key lists them. It prefers the given key, because others may be outdated.
+func (l RunningLists) NodesOf(jid, preferredKey string) []peers.Peer {
+	for _, key := range append([]string{preferredKey}, slices.Sorted(maps.Keys(l))...) {
+		if listsJournal(l[key], jid) {
+			return peers.NodesOf(l[key])
+		}
+	}
+	return nil
+}

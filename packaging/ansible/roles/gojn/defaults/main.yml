@@ -1,0 +1,21 @@
+---
+# docs/ansible.md describes these variables. The names of units and directories are those of TDP.
+gojn_journalnode_unit: hadoop-hdfs-journalnode
+gojn_namenode_unit: hadoop-hdfs-namenode
+gojn_zkfc_unit: hadoop-hdfs-zkfc
+gojn_journalnode_conf_dir: /etc/hadoop/conf.jn
+gojn_namenode_conf_dir: /etc/hadoop/conf.nn
+
+gojn_superuser: hdfs
+gojn_principal: ""
+gojn_keytab: /etc/security/keytabs/hdfs.headless.keytab
+gojn_environment: {}
+gojn_wait_minutes: 30
+
+# rollout.yml
+gojn_package: ""
+gojn_service_runs: gojn
+
+# change-nodes.yml also needs gojn_from, gojn_to and gojn_write_list.
+gojn_lost: []
+gojn_inventory_names: {}

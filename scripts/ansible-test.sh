@@ -1,0 +1,295 @@
+#!/usr/bin/env bash
+# Lints the playbooks, and runs them over ssh against four booted Debian hosts with Kerberos and ZKFCs, while a client writes. Runs are
+# killed and repeated. The hosts share a bridge in the network namespace of the first, where Ansible, the KDC and the client run too.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+. scripts/booted-debian.sh
+
+patience=600 # JVMs start slowly
+hosts=(m1 m2 m3 m4)
+site=$scratch/site # has the same path on each host
+venvs=$(dirname "$cache")/ansible
+oldest=$venvs/ansible-core-2.15.13 newest=$venvs/ansible-lint-26.11.0 # The linter brings a recent ansible-core.
+export KRB5_CONFIG=$site/krb5.conf KRB5_KDC_PROFILE=$site/kdc.conf KRB5CCNAME=FILE:$scratch/tickets
+declare -A works leaders nspawns
+
+# use <host> directs the helpers of booted-debian.sh to a host. on <host> <command...> runs a helper or a command for that host.
+use() { name=gojn-ansible-$$-$1 work=${works[$1]:-} leader=${leaders[$1]:-} nspawn=${nspawns[$1]:-}; }
+on() { (use "$1" && "${@:2}"); }
+each() { for host in "${hosts[@]}"; do on "$host" "$@"; done | paste -sd ' '; }
+address() { echo "192.0.2.${1#m}"; }
+in_lan() { nsenter -t "${leaders[m1]}" -n -- "$@"; }
+
+finish() {
+  [ -z "${playbook:-}" ] || kill -KILL -- "-$playbook" 2>/dev/null || true
+  rm -f "$scratch/writing"
+  for host in "${hosts[@]}"; do use "$host" && halt; done
+  rm -rf "$scratch"
+}
+trap '[ $? = 0 ] || failed=1; finish' EXIT
+
+install_ansible() {
+  local venv package
+  for venv in "$oldest" "$newest"; do
+    package=$(basename "$venv")
+    [ ! -x "$venv/bin/ansible-playbook" ] || continue
+    python3 -m venv "$venv"
+    "$venv/bin/pip" install -q --disable-pip-version-check "${package%-*}==${package##*-}"
+  done
+}
+
+make_realm() {
+  local host service
+  printf '%s\n' '[libdefaults]' 'default_realm = EXAMPLE.COM' 'dns_canonicalize_hostname = false' 'qualify_shortname = ""' 'rdns = false' \
+    'dns_lookup_kdc = false' '[realms]' 'EXAMPLE.COM = {' "kdc = $(address m1)" '}' >"$KRB5_CONFIG"
+  printf '%s\n' '[realms]' 'EXAMPLE.COM = {' "database_name = $scratch/principals" "key_stash_file = $scratch/stash" '}' >"$KRB5_KDC_PROFILE"
+  kdb5_util create -s -P master
+  kadmin.local addprinc -randkey hdfs
+  kadmin.local ktadd -k "$site/hdfs.keytab" hdfs
+  for host in "${hosts[@]}"; do
+    for service in nn jn HTTP; do
+      kadmin.local addprinc -randkey "$service/$host"
+      kadmin.local ktadd -k "$site/$service.keytab" "$service/$host"
+    done
+  done
+  chmod 644 "$site"/*.keytab
+}
+
+configure() { # configure <directory>
+  mkdir -p "$1"
+  # shellcheck disable=SC2016 # Hadoop expands the rule
+  xml fs.defaultFS hdfs://ns1 hadoop.security.authentication kerberos hadoop.security.auth_to_local 'RULE:[2:$1]([nj]n)s/.*/hdfs/ DEFAULT' \
+    ha.zookeeper.quorum m1:2181 ha.zookeeper.session-timeout.ms 40000 ha.failover-controller.graceful-fence.rpc-timeout.ms 20000 \
+    ipc.client.connect.max.retries 1 >"$1/core-site.xml"
+  xml dfs.nameservices ns1 dfs.ha.namenodes.ns1 nn1,nn2 dfs.namenode.name.dir /data/name dfs.journalnode.edits.dir /data/journal \
+    dfs.namenode.rpc-address.ns1.nn1 m1:8020 dfs.namenode.http-address.ns1.nn1 m1:9870 \
+    dfs.namenode.rpc-address.ns1.nn2 m2:8020 dfs.namenode.http-address.ns1.nn2 m2:9870 \
+    dfs.namenode.shared.edits.dir 'qjournal://m1:8485;m2:8485;m3:8485/ns1' dfs.journalnode.sync.interval 5000 \
+    dfs.client.failover.proxy.provider.ns1 org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider \
+    dfs.ha.automatic-failover.enabled true dfs.ha.fencing.methods 'shell(/bin/true)' dfs.ha.log-roll.period -1 \
+    dfs.block.access.token.enable true dfs.namenode.kerberos.principal nn/_HOST@EXAMPLE.COM dfs.namenode.keytab.file "$site/nn.keytab" \
+    dfs.journalnode.kerberos.principal jn/_HOST@EXAMPLE.COM dfs.journalnode.keytab.file "$site/jn.keytab" \
+    dfs.journalnode.kerberos.internal.spnego.principal HTTP/_HOST@EXAMPLE.COM \
+    dfs.web.authentication.kerberos.principal HTTP/_HOST@EXAMPLE.COM dfs.web.authentication.kerberos.keytab "$site/HTTP.keytab" \
+    >"$1/hdfs-site.xml"
+}
+
+java_unit() { # java_unit <name> <suffix of the configuration directory> <arguments of hdfs>. No unit restarts a daemon that aborts.
+  printf '%s\n' '[Service]' User=hdfs "Environment=HADOOP_CONF_DIR=/etc/hadoop/conf.$2" "ExecStart=/usr/bin/hdfs ${*:3}" \
+    SuccessExitStatus=143 '[Install]' WantedBy=multi-user.target >"$work/root/etc/systemd/system/$1.service"
+}
+
+# make_template fills $work/root with what all hosts have in common. The NameNode's unit does not have the default name.
+make_template() {
+  local host root
+  new_root bookworm openssh-server python3-apt krb5-user xz-utils
+  root=$work/root
+  chroot "$root" sh -c 'groupadd hadoop && useradd --system --gid hadoop hdfs && install -d -o hdfs /data /data/journal'
+  { echo 127.0.0.1 localhost; for host in "${hosts[@]}"; do echo "$(address "$host") $host"; done; } >"$root/etc/hosts"
+  sed -i 's/^hosts:.*/hosts: files/' "$root/etc/nsswitch.conf"
+  ln -sf /dev/null "$root/etc/systemd/system/apt-daily.timer"
+  : >"$root/etc/machine-id"
+  cp "$KRB5_CONFIG" "$root/etc/krb5.conf"
+  ssh-keygen -q -t ed25519 -N '' -f "$scratch/key"
+  install -D -m 600 "$scratch/key.pub" "$root/root/.ssh/authorized_keys"
+  install packaging/ansible/testdata/hdfs "$root/usr/bin/hdfs"
+  ln -s "$jdk/bin/java" "$root/usr/bin/java"
+  configure "$root/etc/hadoop/conf.nn"
+  configure "$root/etc/hadoop/conf.jn"
+  java_unit $unit jn journalnode
+  java_unit namenode nn namenode
+  java_unit hadoop-hdfs-zkfc nn zkfc
+  java_unit zookeeper nn zookeeper 2181 /data/zookeeper
+}
+
+boot_hosts() {
+  local host template=$work binds=(--bind-ro="$site" --bind-ro="$jars:/opt/hadoop" --bind-ro="$jdk")
+  [ ! -d /etc/java-17-openjdk ] || binds+=(--bind-ro=/etc/java-17-openjdk)
+  for host in "${hosts[@]}"; do
+    works[$host]=$(mktemp -d)
+    use "$host"
+    cp -a "$template/root" "$work/root"
+    echo "$host" >"$work/root/etc/hostname"
+    boot bookworm --hostname="$host" --resolv-conf=off "${binds[@]}"
+    leaders[$host]=$leader nspawns[$host]=$nspawn
+    [ "$host" != m1 ] || in_lan ip link add lan up type bridge
+    [ "$host" != m1 ] || in_lan ip address add "$(address m1)/24" dev lan
+    [ "$host" != m1 ] || continue
+    in_lan ip link add "$host" up master lan type veth peer eth0 netns "$leader"
+    in_net ip address add "$(address "$host")/24" dev eth0
+    in_net ip link set eth0 up
+  done
+  rm -rf --one-file-system "$template"
+}
+
+as_hdfs() { on "$1" inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/conf.nn hdfs "${@:2}" >>"$scratch/hdfs.log" 2>&1; }
+
+# web <method> <path> sends a WebHDFS request to whichever NameNode accepts it.
+web() {
+  local host
+  for host in m1 m2; do
+    in_lan curl -sf --noproxy '*' -m 60 --negotiate -u : --resolve "$host:9870:$(address $host)" -X "$1" \
+      "http://$host:9870/webhdfs/v1/$2" && return
+  done
+}
+
+start_cluster() {
+  local host
+  setpriv --pdeathsig KILL nsenter -t "${leaders[m1]}" -n -- krb5kdc -n >>"$scratch/kdc.log" 2>&1 &
+  await "the KDC is up" "" in_lan kinit -kt "$site/hdfs.keytab" hdfs
+  on m1 inside systemctl start zookeeper
+  for host in m1 m2 m3; do on $host inside systemctl -q enable --now $unit; done
+  for host in m1 m2 m3; do
+    await "Java's node on $host is up" "*Hadoop IPC port*" in_lan curl -s --noproxy '*' -m 10 "$(address $host):8485"
+  done
+  as_hdfs m1 namenode -format -nonInteractive
+  as_hdfs m1 zkfc -formatZK -nonInteractive
+  cp -a "${works[m1]}/root/data/name" "${works[m2]}/root/data/"
+  for host in m1 m2; do on $host inside systemctl start namenode hadoop-hdfs-zkfc; done
+  await "a NameNode is active" "*FileStatuses*" web GET '?op=LISTSTATUS'
+}
+
+write() { # creates HDFS directories until the file "writing" is removed
+  local n=0
+  while [ -e "$scratch/writing" ]; do
+    n=$((n + 1))
+    if web PUT "d$n?op=MKDIRS" >/dev/null; then echo "d$n" >>"$scratch/acknowledged"; fi
+    sleep 0.3
+  done
+}
+acknowledged() { wc -l <"$scratch/acknowledged"; }
+more_than() { [ "$(acknowledged)" -gt "$1" ] && echo true; }
+missing() { comm -23 <(sort "$scratch/acknowledged") <(web GET '?op=LISTSTATUS' | grep -oE '"d[0-9]+"' | tr -d '"' | sort); }
+is_healthy() {
+  patience=60 await "$1: the client writes" true more_than $(($(acknowledged) + 3))
+  expect "no NameNode has aborted" "active active" echo "$(on m1 inside systemctl is-active namenode)" \
+    "$(on m2 inside systemctl is-active namenode)"
+}
+
+write_inventory() {
+  local host
+  {
+    echo '[hdfs_jn]'
+    for host in "${hosts[@]}"; do echo "$host.example.com ansible_host=$(address "$host")"; done
+    printf '%s\n' '[hdfs_nn]' m{1,2}.example.com '[all:vars]' ansible_user=root ansible_become=false ansible_pipelining=true \
+      ansible_python_interpreter=/usr/bin/python3 "ansible_ssh_private_key_file=$scratch/key" \
+      gojn_principal=hdfs "gojn_keytab=$site/hdfs.keytab" gojn_namenode_unit=namenode gojn_wait_minutes=5
+  } >"$scratch/inventory"
+  printf '%s\n' 'gojn_from: [m1, m2, m3]' 'gojn_to: [m1, m2, m4]' "gojn_write_list: $PWD/packaging/ansible/testdata/write-list.yml" \
+    >"$scratch/move.yml"
+  export ANSIBLE_HOME=$scratch/ansible ANSIBLE_DISPLAY_SKIPPED_HOSTS=false ANSIBLE_NOCOLOR=1 LC_ALL=C.UTF-8
+  export ANSIBLE_SSH_ARGS="-F none -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=$scratch/known_hosts"
+}
+
+# begin <venv> <playbook> <argument>... starts a run in a process group of its own.
+begin() {
+  output=$scratch/run-$((++runs)).log
+  setsid nsenter -t "${leaders[m1]}" -n -- "$1/bin/ansible-playbook" -i "$scratch/inventory" "packaging/ansible/$2.yml" "${@:3}" \
+    </dev/null >"$output" 2>&1 &
+  playbook=$!
+}
+runs=0
+
+# play <description> <pattern> <venv> <playbook> <argument>... checks the outcome of a run: its exit code and the sum of its changes.
+play() {
+  local code=0
+  begin "${@:3}"
+  wait "$playbook" || code=$?
+  playbook=
+  expect "$1" "$2" echo "exit $code, $(grep -oP ' changed=\K\d+' "$output" | awk '{n += $1} END {print n}') changed"
+  [ $code = 0 ] || tail -n 30 "$output"
+}
+
+# kill_at <text> <venv> <playbook> <argument>... kills a run a moment after it has printed the text.
+kill_at() {
+  begin "${@:2}"
+  until grep -qF -- "$1" "$output" || ! kill -0 "$playbook" 2>/dev/null; do sleep 0.1; done
+  sleep "${moment:-1}"
+  expect "a run is killed at '$1'" "" kill -KILL -- "-$playbook"
+  wait "$playbook" 2>/dev/null || true
+  playbook=
+}
+
+what_runs() { if [ "$(pid)" = 0 ]; then echo none; else program; fi; }
+running_version() { [ "$(pid)" = 0 ] || inside "/proc/$(pid)/exe" version | cut -d ' ' -f 3; }
+site_state() { each pid && each inside sh -c 'cat /etc/hadoop/*/* /var/lib/dpkg/status /etc/default/* | cksum'; }
+journalnode() { on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/conf.jn journalnode "$@"; }
+
+switches_to_gojn() {
+  local before package=(-e "gojn_package=$scratch/0.0.1.deb")
+  before=$(site_state)
+  play "rollout.yml runs with --check" "exit 0, [1-9]* changed" "$oldest" rollout "${package[@]}" --check
+  expect "and changes nothing" "$before" site_state
+
+  on m3 inside systemctl stop $unit
+  before=$(on m1 pid)
+  moment=3 kill_at 'Wait until the NameNodes can spare' "$oldest" rollout "${package[@]}"
+  on m3 inside systemctl start $unit
+  expect "the killed run's wait would have ended" "*yes: *" journalnode safe-to-restart --wait --roll
+  sleep 20
+  expect "but nothing has restarted its node" "$before" on m1 pid
+
+  moment=4 kill_at 'Run what is due' "$oldest" rollout "${package[@]}"
+  play "the next run completes the switch" "exit 0, [1-9]* changed" "$oldest" rollout "${package[@]}"
+  expect "the nodes run gojn, and the stopped one stays stopped" "journalnode journalnode journalnode none" each what_runs
+  play "a second run changes nothing" "exit 0, 0 changed" "$newest" rollout "${package[@]}"
+  is_healthy "after the switch"
+}
+
+upgrades() {
+  local package=(-e "gojn_package=$scratch/0.0.2.deb")
+  moment=0 kill_at 'Show what is due' "$newest" rollout "${package[@]}"
+  play "the next run completes the upgrade" "exit 0, [1-9]* changed" "$newest" rollout "${package[@]}"
+  expect "all nodes run the new version" "0.0.2, 0.0.2, 0.0.2," each running_version
+  is_healthy "after the upgrade"
+}
+
+moves_node() {
+  local before move=(change-nodes -e "@$scratch/move.yml")
+  before=$(site_state)
+  play "change-nodes.yml runs with --check" "exit 0, 1 changed" "$oldest" "${move[@]}" --check
+  expect "and changes nothing" "$before" site_state
+  kill_at 'journalnode join' "$oldest" "${move[@]}"
+  moment=0 kill_at 'changed: [m2.example.com] => (item=' "$newest" "${move[@]}"
+  moment=5 kill_at 'systemctl restart' "$newest" "${move[@]}"
+  play "the next run completes the move" "exit 0, [1-9]* changed" "$oldest" "${move[@]}"
+  expect "the new node runs in place of the old one" "journalnode journalnode none journalnode" each what_runs
+  expect "status finds nothing wrong" "*3 of 3 nodes receive*m4:8485*" journalnode status
+  play "a second run changes nothing" "exit 0, 0 changed" "$newest" "${move[@]}"
+  is_healthy "after the move"
+}
+
+switches_back() {
+  play "rollout.yml switches back" "exit 0, [1-9]* changed" "$newest" rollout -e gojn_service_runs=java --limit '!m3*'
+  expect "the nodes run Java" "java java none java" each what_runs
+  is_healthy "after switching back"
+}
+
+lint() { (cd packaging/ansible && PATH=$newest/bin:$PATH ansible-lint --offline --strict --nocolor --project-dir . 2>&1); }
+
+for program in curl java krb5kdc kadmin.local kinit; do command -v $program >/dev/null || lacking "there is no $program"; done
+./scripts/setup-server.sh ansible
+install_ansible
+install -d "$site"
+write_inventory
+expect "ansible-lint passes" "*Passed: 0 failure(s), 0 warning(s)*" lint
+for version in 0.0.1 0.0.2; do
+  make package ARCHES="$(dpkg --print-architecture)" VERSION=$version >"$scratch/package.log"
+  mv dist/gojn_*.deb "$scratch/$version.deb"
+done
+rm -r dist
+jars=$(go run ./compat-tests/fetch 3.4.2)
+jdk=$(dirname "$(dirname "$(readlink -f "$(command -v java)")")")
+make_realm >"$scratch/kdc.log"
+make_template
+boot_hosts
+start_cluster
+touch "$scratch/writing" "$scratch/acknowledged"
+write &
+switches_to_gojn
+upgrades
+moves_node
+switches_back
+rm "$scratch/writing"
+expect "none of $(acknowledged) acknowledged directories is lost" "" missing
+verdict
