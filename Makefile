@@ -323,8 +323,8 @@ long-go: ### the full unit tests, with and without the race detector, and all cr
 long-sim: ### 30,000 simulated histories of whole quorums
 	$(MAKE) sim HISTORIES=30000
 
-long-outages: ### 3,000 simulated outages with an operator, regression histories, and planted faults
-	SIM_FAULTS=1 go test ./sim-tests -v -timeout 3h -count 1 -skip '^TestHistories$$' -sim.outages=3000
+long-outages: ### 3,000 simulated outages with an operator, 900 changes of the set of nodes, regression histories, and planted faults
+	SIM_FAULTS=1 go test ./sim-tests -v -timeout 3h -count 1 -skip '^TestHistories$$' -sim.outages=3000 -sim.changes=900
 
 long-worlds: ### every order of calls in most of the small worlds
 	go test ./sim-tests/smallworlds -v -timeout 3h -count 1 -worlds.all -skip '/^two-recoveries'

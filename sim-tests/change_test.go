@@ -27,7 +27,7 @@ const (
 // firstChangeSeed is the lowest seed that changes the set of nodes, instead of running its history's steps.
 const firstChangeSeed = 2_000_000_000
 
-var changes = flag.Int("sim.changes", 72, "how many seeds TestChangesWithGuide runs")
+var changes = flag.Int("sim.changes", 27, "how many seeds TestChangesWithGuide runs")
 
 // A kindOfChange lists the nodes before and after a change.
 type kindOfChange struct {

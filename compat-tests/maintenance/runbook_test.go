@@ -104,11 +104,13 @@ type machine struct {
 	server    *httptest.Server
 }
 
-// fakeSystemctl passes its verb and unit to a URL. The flag --now becomes a second call.
+// fakeSystemctl passes its verb and unit to a URL. The flag --now becomes a second call. Only an observer's ZKFC is asked
+// about, and it has none.
 const fakeSystemctl = `#!/bin/sh -e
 case "$1 ${2:-}" in
 'enable --now') "$0" enable "$3" && exec "$0" start "$3" ;;
 'disable --now') "$0" disable "$3" && exec "$0" stop "$3" ;;
+'is-enabled --quiet') exit 1 ;;
 *) exec curl -q -sSf -m 170 "%s/$1/${2:-}" ;;
 esac
 `

@@ -46,6 +46,8 @@ type Step struct {
 	// Repeat is set if the command fails until a daemon is ready, and must be repeated until it succeeds.
 	Repeat bool   `json:"repeat,omitempty"`
 	Note   string `json:"note,omitempty"`
+	// sharesHost is set if the host has another daemon of the same role.
+	sharesHost bool
 }
 
 // Lines formats the advice for a terminal, as the command status does.
@@ -73,12 +75,11 @@ func (a Advice) Lines() []string {
 	return lines
 }
 
-// hostsOf names the hosts of the steps. It uses addresses for a host that has several daemons of one role.
 func hostsOf(steps []Step) string {
 	var hosts []string
 	for _, s := range steps {
 		name := s.Host
-		if slices.ContainsFunc(steps, func(o Step) bool { return o.Host == s.Host && o.Role == s.Role && o.Address != s.Address }) {
+		if s.sharesHost {
 			name = s.Address
 		}
 		if !slices.Contains(hosts, name) {
@@ -86,6 +87,18 @@ func hostsOf(steps []Step) string {
 		}
 	}
 	return english.WordSeries(hosts, "and")
+}
+
+// markSharedHosts sets Step.sharesHost.
+func (g guide) markSharedHosts(steps []Step) {
+	daemons := onNodes(slices.Concat(g.From, g.Added), Step{})
+	for _, j := range g.facts.Journals {
+		daemons = append(daemons, onNameNodes(j.NameNodes, Step{})...)
+	}
+	for i, s := range steps {
+		isNeighbor := func(o Step) bool { return o.Host == s.Host && o.Role == s.Role && o.Address != s.Address }
+		steps[i].sharesHost = slices.ContainsFunc(daemons, isNeighbor)
+	}
 }
 
 // because returns advice with a reason. Without steps or a question, it means that the operator has to wait.

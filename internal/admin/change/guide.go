@@ -1,6 +1,9 @@
 package change
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // stages lists the stages of a change in their order. A stage returns empty advice if it has nothing to do, and may assume that all
 // earlier stages have nothing to do for any journal. So the facts alone decide where a change resumes.
@@ -42,7 +45,8 @@ func Advise(c Change, facts Facts) Advice {
 	for _, stage := range stages {
 		for _, g := range guides {
 			if advice := stage(g); advice.Reason != "" {
-				advice.Journal = g.ID
+				advice.Journal = cmp.Or(advice.Journal, g.ID)
+				g.markSharedHosts(advice.Next)
 				return advice
 			}
 		}

@@ -15,7 +15,7 @@ import (
 // This file has the stages for the NameNodes and their ZKFCs.
 
 // safeModeRollPeriod is the least time between the rolls that help a standby out of safe mode.
-const safeModeRollPeriod = time.Minute
+const safeModeRollPeriod = 10 * time.Second
 
 // restoreOldCluster brings back the NameNodes if they have failed before any of them could have the new list.
 func (g guide) restoreOldCluster() Advice {
@@ -48,12 +48,8 @@ func (g guide) stopZKFCs() Advice {
 func (g guide) stopZKFCsOf(nameNodes []NameNode) Advice {
 	running := slices.DeleteFunc(slices.Clone(nameNodes), func(n NameNode) bool { return n.ZKFC != admin.ZKFCRunning })
 	if len(running) > 0 {
-		step := Step{Command: "systemctl stop " + remedy.ZKFCUnit}
-		if slices.ContainsFunc(running, isObserver) { // Most observers have no ZKFC, so startZKFCs leaves them alone.
-			step.Note = "on an observer's host, start it again yourself when the change is finished"
-		}
 		return because("a ZKFC could activate a NameNode with the old list after one with the new list has written, which loses edits").
-			then(onNameNodes(running, step)...)
+			then(onNameNodes(running, Step{Command: "systemctl stop " + remedy.ZKFCUnit})...)
 	}
 	for _, n := range nameNodes {
 		if n.ZKFC == admin.ZKFCHidden {
@@ -66,13 +62,22 @@ func (g guide) stopZKFCsOf(nameNodes []NameNode) Advice {
 
 func isObserver(n NameNode) bool { return n.State == admin.NameNodeObserver }
 
-// startZKFCs starts the ZKFCs again once any failover is safe.
+// startZKFCs starts the ZKFCs again once any failover is safe. An observer need not have a ZKFC, so its step depends on systemd, and only
+// accompanies the others. When nodes are added there always is another, because the old active NameNode's ZKFC has stopped.
 func (g guide) startZKFCs() Advice {
 	stopped := g.nameNodesThat(func(n NameNode) bool { return n.ZKFC == admin.ZKFCStopped && !isObserver(n) })
-	if len(stopped) == 0 || !(g.majoritiesMeet() || g.allHave(NewList)) {
+	failoverIsSafe := g.majoritiesMeet() || g.allHave(NewList)
+	if len(stopped) == 0 || !failoverIsSafe {
 		return Advice{}
 	}
-	return because("automatic failover is safe again").then(onNameNodes(stopped, Step{Command: "systemctl start " + remedy.ZKFCUnit})...)
+	const start = "systemctl start " + remedy.ZKFCUnit
+	const startIfEnabled = "if systemctl is-enabled --quiet " + remedy.ZKFCUnit + "; then " + start + "; fi"
+	return because("automatic failover is safe again").
+		then(onNameNodes(g.observersWithoutZKFC(), Step{Command: startIfEnabled})...).then(onNameNodes(stopped, Step{Command: start})...)
+}
+
+func (g guide) observersWithoutZKFC() []NameNode {
+	return g.nameNodesThat(func(n NameNode) bool { return n.ZKFC == admin.ZKFCStopped && isObserver(n) })
 }
 
 // candidates returns the standbys with the given list that can take over, those in safe mode last.
@@ -214,6 +219,9 @@ func (g guide) handOver() Advice {
 	ready := g.bringIntoQuorum(g.nodesInUse())
 	if g.majoritiesMeet() {
 		failover := Step{Command: fmt.Sprintf("%s -failover %s %s", haadmin(active), shell.Quote(active.ID), shell.Quote(next.ID))}
+		if len(g.observersWithoutZKFC()) > 0 { // ZKFailoverController.doGracefulFailover fails unless it reaches the ZKFC of each NameNode.
+			failover = g.ifFilesMatch("systemctl restart " + remedy.NameNodeUnit)
+		}
 		return firstOf(ready, because("NameNode %s has the new list, and can take over", next.Name()).then(active.run(failover)))
 	}
 	stop := "systemctl stop " + remedy.NameNodeUnit

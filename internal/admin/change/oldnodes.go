@@ -83,7 +83,9 @@ func (g guide) checkStop(peer peers.Peer) Advice {
 		d := other.diagnosis()
 		if verdict := d.CheckRestart(g.isNode(peer)); d.Count(g.isNode(peer)) > 0 && !verdict.Safe {
 			needed := without(other.nodesInUse(), []peers.Peer{peer})
-			return firstOf(other.bringIntoQuorum(needed), other.deferToStatus(peer.String()+" cannot stop: "+verdict.Reason))
+			advice := firstOf(other.bringIntoQuorum(needed), other.deferToStatus(peer.String()+" cannot stop: "+verdict.Reason))
+			advice.Journal = other.ID
+			return advice
 		}
 	}
 	for _, d := range g.facts.Others {
@@ -208,7 +210,7 @@ func (g guide) restartStayingNodes() Advice {
 func (g guide) restartNode(peer peers.Peer, isNew bool) Advice {
 	node := []peers.Peer{peer}
 	advice := because("%s does not run with the new list", peer)
-	step := Step{Command: "systemctl restart " + fault.Unit, Note: "if this step returns, the site files of that host lack the new list"}
+	step := Step{Command: "systemctl restart " + fault.Unit, Note: "if this step comes again, the site files of that host lack the new list"}
 	if isNew {
 		advice = advice.then(onNodes(node, g.setList())...)
 	} else if g.node(peer).IsGojn() {
