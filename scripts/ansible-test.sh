@@ -60,6 +60,8 @@ configure() { # configure <directory>
   # shellcheck disable=SC2016 # Hadoop expands the rule
   xml fs.defaultFS hdfs://ns1 hadoop.security.authentication kerberos hadoop.security.auth_to_local 'RULE:[2:$1]([nj]n)s/.*/hdfs/ DEFAULT' \
     ha.zookeeper.quorum m1:2181 ha.zookeeper.session-timeout.ms 40000 ha.failover-controller.graceful-fence.rpc-timeout.ms 20000 \
+    hadoop.http.filter.initializers org.apache.hadoop.security.AuthenticationFilterInitializer hadoop.http.authentication.type kerberos \
+    hadoop.http.authentication.kerberos.principal HTTP/_HOST@EXAMPLE.COM hadoop.http.authentication.kerberos.keytab "$site/HTTP.keytab" \
     ipc.client.connect.max.retries 1 >"$1/core-site.xml"
   xml dfs.nameservices ns1 dfs.ha.namenodes.ns1 nn1,nn2 dfs.namenode.name.dir /data/name dfs.journalnode.edits.dir /data/journal \
     dfs.namenode.rpc-address.ns1.nn1 m1:8020 dfs.namenode.http-address.ns1.nn1 m1:9870 \
@@ -110,6 +112,7 @@ boot_hosts() {
     use "$host"
     cp -a "$template/root" "$work/root"
     echo "$host" >"$work/root/etc/hostname"
+    [ "$host" != m4 ] || sed -i 's/m3:8485/m4:8485/' "$work/root/etc/hadoop/conf.jn/hdfs-site.xml" # It is the new host.
     boot bookworm --hostname="$host" --resolv-conf=off "${binds[@]}"
     leaders[$host]=$leader nspawns[$host]=$nspawn
     [ "$host" != m1 ] || in_lan ip link add lan up type bridge
@@ -175,8 +178,8 @@ write_inventory() {
       ansible_python_interpreter=/usr/bin/python3 "ansible_ssh_private_key_file=$scratch/key" \
       gojn_principal=hdfs "gojn_keytab=$site/hdfs.keytab" gojn_namenode_unit=namenode gojn_wait_minutes=5
   } >"$scratch/inventory"
-  printf '%s\n' 'gojn_from: [m1, m2, m3]' 'gojn_to: [m1, m2, m4]' "gojn_write_list: $PWD/packaging/ansible/testdata/write-list.yml" \
-    >"$scratch/move.yml"
+  printf '%s\n' 'gojn_from: [m1, m2, m3]' 'gojn_to: [m1, m2, m4]' "gojn_write_list: $scratch/write-list.yml" >"$scratch/move.yml"
+  awk '/^```$/ {on = 0} on; /^```yaml$/ {on = 1}' docs/ansible.md >"$scratch/write-list.yml"
   export ANSIBLE_HOME=$scratch/ansible ANSIBLE_DISPLAY_SKIPPED_HOSTS=false ANSIBLE_NOCOLOR=1 LC_ALL=C.UTF-8
   export ANSIBLE_SSH_ARGS="-F none -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=$scratch/known_hosts"
 }

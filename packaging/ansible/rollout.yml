@@ -11,3 +11,13 @@
       ansible.builtin.import_role:
         name: gojn
         tasks_from: rollout
+
+- name: Leave the quorum complete
+  hosts: "{{ gojn_journalnode_group | default('hdfs_jn') }}"
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Wait for the last node
+      ansible.builtin.import_role:
+        name: gojn
+        tasks_from: await

@@ -31,6 +31,7 @@ var scopes = []scope{
 	{files: `docs/containers\.md`, affects: only(`docker`), relevant: withoutProse},
 	{files: `docs/security\.md`, affects: only(`security`)},
 	{files: `docs/kubernetes\.md|packaging/helm/.*`, affects: only(`kubernetes`)},
+	{files: `docs/ansible\.md`, affects: only(`ansible`), relevant: withoutProse},
 	{files: `packaging/ansible/.*|scripts/ansible-test\.sh`, affects: only(`ansible|packages-.*`)},
 	{files: `docs/.*|.*\.md`, affects: only(noParts)},
 	{files: `VERSION`, affects: only(`packages-.*|newcomer|docker|kubernetes`)},

@@ -61,15 +61,13 @@
 - name: Switch or restart the node
   when: gojn_due.stdout | length > 0
   environment: "{{ gojn_node_environment }}"
-  vars:
-    gojn_is_running: "{{ 'running' in gojn_due.stderr_lines }}"
   block:
     - name: Show what is due
       ansible.builtin.debug:
         msg: "{{ gojn_due.stdout }}"
       changed_when: ansible_check_mode
     - name: Wait until the NameNodes can spare this node
-      when: gojn_is_running and not ansible_check_mode
+      when: gojn_was_running and not ansible_check_mode
       ansible.builtin.shell: "{{ gojn_login }} {{ gojn_await_quorum }} --self" # noqa: command-instead-of-shell
       register: gojn_safe
       until: gojn_safe.rc != 1
@@ -77,19 +75,9 @@
       delay: 1
       changed_when: false
     - name: Ask again, without waiting
-      when: gojn_is_running
+      when: gojn_was_running
       ansible.builtin.shell: "{{ gojn_login }} journalnode safe-to-restart --self" # noqa: command-instead-of-shell
       changed_when: false
     - name: Run what is due
       ansible.builtin.shell: "{{ gojn_login }} {{ gojn_due.stdout }}" # noqa: command-instead-of-shell
       changed_when: true
-
-- name: Wait until all nodes receive edits
-  when: inventory_hostname == ansible_play_hosts_all[-1] and not ansible_check_mode
-  environment: "{{ gojn_node_environment }}"
-  ansible.builtin.shell: "{{ gojn_login }} {{ gojn_await_quorum }}" # noqa: command-instead-of-shell
-  register: gojn_safe
-  until: gojn_safe.rc != 1
-  retries: "{{ gojn_await_retries }}"
-  delay: 1
-  changed_when: false

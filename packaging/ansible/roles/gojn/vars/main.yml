@@ -14,6 +14,7 @@ gojn_node_environment: "{{ gojn_environment | combine({'HADOOP_CONF_DIR': gojn_j
 # Ansible repeats this short wait, because a command on a host outlives a run that is killed.
 gojn_await_quorum: journalnode safe-to-restart --wait --roll --max-wait 15s
 gojn_await_retries: "{{ gojn_wait_minutes | int * 4 }}"
+gojn_was_running: "{{ 'running' in gojn_due.stderr_lines }}"
 
 # These are the inventory's hosts for gojn_daemon_host, a name from the site files. Either name may lack its domain.
 gojn_daemon_name: "{{ gojn_inventory_names[gojn_daemon_host] | default(gojn_daemon_host) }}"
