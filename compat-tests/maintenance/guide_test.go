@@ -14,16 +14,14 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/hacluster"
 	"gojn/compat-tests/internal/harness"
+	"gojn/compat-tests/internal/oracle"
 	"gojn/internal/admin/change"
 )
 
 // TestChangeNodes_SecureWithZKFC: with Kerberos, ZKFCs and an observer, the steps of change-nodes grow one node to three, and then move
 // one of them. The observer is an observer afterwards.
 func TestChangeNodes_SecureWithZKFC(t *testing.T) {
-	if harness.IsControlRun() {
-		t.Skip("it is about our commands and nodes")
-	}
-	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, 4),
 			AutomaticFailover: true, Observer: true, NameNodes: noRolls})
@@ -51,27 +49,68 @@ func TestChangeNodes_SecureWithZKFC(t *testing.T) {
 	})
 }
 
+// TestChangeNodes_TwoNameservices: the steps of change-nodes move a node that two nameservices share, while both are under load.
+func TestChangeNodes_TwoNameservices(t *testing.T) {
+	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		options := hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, 4), Binary: harness.Binary(t), NameNodes: noRolls}
+		var pairs []*hacluster.Pair
+		for _, c := range must(site.Federation(options, nil, "ns1", "ns2"))(t) {
+			check(t, c.ListJournals(3))
+			pairs = append(pairs, &hacluster.Pair{Cluster: c, T: t, Ctx: ctx, History: new(oracle.History)})
+		}
+		r, book, nodes := &runbookCluster{Pair: pairs[0]}, readRunbook(t), pairs[0].Journals
+		for _, j := range nodes {
+			r.machines = append(r.machines, newMachine(r.Pair, book, j))
+		}
+		g := r.beginChange(nodes[:3], nodes[1:], pairs[1])
+		for _, j := range nodes[:3] {
+			check(t, j.Configure(g.nodeProperties()))
+			check(t, j.Start(ctx))
+		}
+		for _, p := range pairs {
+			check(t, p.NameNodes[0].Format(ctx))
+			p.ActivateAndJoin()
+			p.StartLoad(hacluster.LongPause, p.Addresses()...)
+		}
+		g.follow()
+		g.failOverWithoutOldNodes()
+	})
+}
+
 // A guidedChange is an operator who follows change-nodes, on the host of the first node that stays.
 type guidedChange struct {
 	*runbookCluster
 	from, to []*hadoop.JournalNode
+	pairs    []*hacluster.Pair // all nameservices on the nodes
 	own      *machine
 	hosts    map[string]*machine // by the daemon's RPC address
 }
 
-func (r *runbookCluster) beginChange(from, to []*hadoop.JournalNode) *guidedChange {
+func (r *runbookCluster) beginChange(from, to []*hadoop.JournalNode, neighbors ...*hacluster.Pair) *guidedChange {
 	r.T.Helper()
-	g := &guidedChange{runbookCluster: r, from: from, to: to, hosts: map[string]*machine{}}
+	g := &guidedChange{runbookCluster: r, from: from, to: to, pairs: append(neighbors, r.Pair), hosts: map[string]*machine{}}
 	for _, m := range r.machines {
 		g.hosts[m.node.RPC] = m
 		if g.own == nil && slices.Contains(from, m.node) && slices.Contains(to, m.node) {
 			g.own = m
 		}
 	}
-	for _, n := range r.AllNameNodes() {
-		g.hosts[n.RPC] = newNameNodeMachine(r.Pair, g.own.book, n)
+	for _, p := range g.pairs {
+		for _, n := range p.AllNameNodes() {
+			g.hosts[n.RPC] = newNameNodeMachine(p, g.own.book, n)
+		}
 	}
 	return g
+}
+
+// nodeProperties returns the site files for a node's host, which name all nameservices.
+func (g *guidedChange) nodeProperties() (all hadoop.Properties) {
+	var names []string
+	for _, p := range g.pairs {
+		all = all.With(p.Properties())
+		names = append(names, p.Properties()["dfs.nameservices"])
+	}
+	return all.With(hadoop.Properties{"dfs.nameservices": strings.Join(names, ",")})
 }
 
 func addresses(nodes []*hadoop.JournalNode) string {
@@ -142,9 +181,9 @@ func (g *guidedChange) do(advice change.Advice) {
 	for _, step := range advice.Next {
 		switch m := g.hosts[step.Address]; {
 		case step.Set != nil && step.Role == change.NameNodeRole:
-			check(g.T, g.Reconfigure(step.Set))
+			check(g.T, m.Reconfigure(step.Set))
 		case step.Set != nil:
-			check(g.T, m.node.Configure(g.Properties().With(step.Set)))
+			check(g.T, m.node.Configure(g.nodeProperties().With(step.Set)))
 		case step.Repeat:
 			must(m.shell("for _ in $(seq 20); do " + step.Command + " && exit; sleep 2; done; false"))(g.T)
 		default:
@@ -160,11 +199,13 @@ func (g *guidedChange) failOverWithoutOldNodes() {
 	for _, j := range g.to[:len(g.to)/2] {
 		j.Kill()
 	}
-	active, standby := g.Roles()
-	must(g.HAAdmin(g.Ctx, "-failover", active.ID, standby.ID))(g.T)
-	check(g.T, standby.WaitState(g.Ctx, "active"))
-	g.AwaitOps(50)
-	g.StopLoad()
-	g.RollAndAwaitStandby()
-	g.CheckNamespaces()
+	for _, p := range g.pairs {
+		active, standby := p.Roles()
+		must(p.HAAdmin(g.Ctx, "-failover", active.ID, standby.ID))(g.T)
+		check(g.T, standby.WaitState(g.Ctx, "active"))
+		p.AwaitOps(50)
+		p.StopLoad()
+		p.RollAndAwaitStandby()
+		p.CheckNamespaces()
+	}
 }

@@ -111,7 +111,7 @@ func TestProbeZKFC(t *testing.T) {
 					return nil, ctx.Err()
 				}
 			}}}
-			if got := c.probeZKFC(t.Context(), "nn1:8019"); got != want {
+			if got := c.ProbeZKFC(t.Context(), "nn1:8019"); got != want {
 				t.Errorf("%s, want %s", got, want)
 			}
 		})

@@ -12,10 +12,17 @@ import (
 	"gojn/internal/cluster/peers"
 )
 
-// nodes returns the nodes whose numbers are the digits of text.
+// secondPort is a node on the host of jn3.
+var secondPort = peers.Peer{Host: "jn3", Port: 8486}
+
+// nodes returns the nodes whose numbers are the digits of text. A p stands for secondPort.
 func nodes(text string) (list []peers.Peer) {
 	for _, digit := range text {
-		list = append(list, peers.Peer{Host: "jn" + string(digit), Port: 8485})
+		node := peers.Peer{Host: "jn" + string(digit), Port: 8485}
+		if digit == 'p' {
+			node = secondPort
+		}
+		list = append(list, node)
 	}
 	return list
 }
@@ -45,6 +52,11 @@ func factsOf(t *testing.T, s admintest.Scenario) (Change, Facts) {
 	facts := Facts{Unlisted: strings.Fields(options["unlisted"])}
 	for _, snapshot := range s.Journals {
 		id := snapshot.Now.Journal.ID
+		if slices.Contains(c.To, secondPort) { // It is the scenario's fourth node.
+			for _, n := range []*admin.Node{&snapshot.First.Nodes[3], &snapshot.Now.Nodes[3]} {
+				n.Peer, n.Address = secondPort, secondPort.String()
+			}
+		}
 		if id == options["other"] {
 			facts.Others = append(facts.Others, diagnose.Journal(snapshot))
 			continue
@@ -129,9 +141,9 @@ func TestNew(t *testing.T) {
 
 // TestNew_ShortNames: a node keeps the name that the site files have for it, because its Kerberos principal may depend on that.
 func TestNew_ShortNames(t *testing.T) {
-	configured := peers.NodesOf("qjournal://jn1.example.com;JN2.example.com;jn3.example.com/ns1")
+	configured := peers.NodesOf("qjournal://jn1.example.com;JN2;jn3.example.com/ns1")
 	c, err := New(nodes("123"), nodes("124"), nodes("3"), configured)
-	if got, want := peers.URI(c.To, "ns1"), "qjournal://jn1.example.com:8485;JN2.example.com:8485;jn4:8485/ns1"; err != nil || got != want {
+	if got, want := peers.URI(c.To, "ns1"), "qjournal://jn1.example.com:8485;JN2:8485;jn4:8485/ns1"; err != nil || got != want {
 		t.Errorf("%s, %v, want %s", got, err, want)
 	}
 	if !slices.Equal(c.Lost, configured[2:]) {

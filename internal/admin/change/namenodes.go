@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/remedy"
@@ -152,7 +154,7 @@ func (g guide) startNameNodes() Advice {
 	case g.diagnosis().ReplacedUpTo() > 0 && !g.hasActive(): // The fsimage may belong to the journal that was replaced.
 		return g.deferToStatus("no NameNode is active, and a format has replaced edits")
 	}
-	return because("NameNode %s is not running", nameNodeNames(down)).
+	return because("%s %s not running", nameNodeNames(down), english.PluralWord(len(down), "is", "are")).
 		then(onNameNodes(down, g.ifFilesMatch("systemctl start "+remedy.NameNodeUnit))...)
 }
 

@@ -28,6 +28,7 @@ const (
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
 	admin, status        = "internal/admin", "internal/admin/status"
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
+	change               = "internal/admin/change"
 	journal, storage     = "internal/core/journal", "internal/core/storage"
 	fetch, adopt         = "internal/extension/fetch", "internal/extension/adopt"
 	formatcopy, fulldisk = "internal/extension/formatcopy", "internal/extension/fulldisk"
@@ -40,7 +41,7 @@ const (
 
 // roots lists the directories to mutate. Every non-test Go file under them is mutated unless exempt.txt lists it, so
 // that a new file or package cannot be overlooked.
-var roots = []string{"internal/core", extensions, quorum, copyset, fsck, backup, diagnose, remedy, authorize, access, ldapgroups}
+var roots = []string{"internal/core", extensions, quorum, copyset, fsck, backup, diagnose, remedy, change, authorize, access, ldapgroups}
 
 var parts = []part{
 	{dir: journal, testedIn: []string{journal, repair, whole}, statements: true},
@@ -57,6 +58,7 @@ var parts = []part{
 	{dir: admin, testedIn: []string{admin, status, diagnose, remedy}},
 	{dir: diagnose, testedIn: []string{diagnose, remedy}},
 	{dir: remedy, testedIn: []string{remedy}},
+	{dir: change, testedIn: []string{change}},
 	{dir: backup, testedIn: []string{backup}},
 	{dir: authorize, testedIn: []string{authorize, access}, statements: true, keepsCalls: true},
 	{dir: access, testedIn: []string{access, "internal/daemon"}, statements: true, keepsCalls: true},
