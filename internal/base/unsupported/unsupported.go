@@ -52,9 +52,9 @@ const (
 		"and [some other keys](configuration.md#keys-that-are-ignored-with-a-warning)"
 	NameResolver Feature = "a custom class in `dfs.namenode.edits.qjournals.resolver.impl`"
 	MetricsSinks Feature = "the sinks of `hadoop-metrics2.properties`, " +
-		"except [those for Graphite, StatsD and files](monitoring.md#sinks)"
+		"except [those for Graphite, StatsD and files](exporters.md#sinks)"
 	RemoteJMX Feature = "remote JMX"
-	JVMAgents Feature = "JVM agents, except [jmx_exporter](monitoring.md#in-place-of-jmx_exporter)"
+	JVMAgents Feature = "JVM agents, except [jmx_exporter](exporters.md#in-place-of-jmx_exporter)"
 	Appenders Feature = "log4j appenders, layouts and options, " +
 		"except [console and file appenders with a pattern layout](log.md#by-log4jproperties)"
 	Profiler     Feature = "the `/prof` endpoint"

@@ -14,13 +14,13 @@ var (
 	compatMonitoring = newKey(monitoringKeys, Key{
 		Name: MonitoringKey, Default: "false",
 		Doc: "`true`: the log [follows log4j.properties](log.md#by-log4jproperties), and metrics go to [the sinks of " +
-			"hadoop-metrics2.properties](monitoring.md#sinks). Otherwise the node warns of what it ignores in these " +
+			"hadoop-metrics2.properties](exporters.md#sinks). Otherwise the node warns of what it ignores in these " +
 			"files.",
 	}, value.Boolean)
 	jmxExporter = newKey(monitoringKeys, Key{
 		Name: "gojn.jmx.exporter",
 		Doc: "`[HOST:]PORT:RULES`: serve that port [as jmx_exporter's agent " +
-			"does](monitoring.md#in-place-of-jmx_exporter) with the file RULES. It takes the place of that agent's " +
+			"does](exporters.md#in-place-of-jmx_exporter) with the file RULES. It takes the place of that agent's " +
 			"`-javaagent` option.",
 	}, value.Text)
 	jmxExporterVersion = newKey(monitoringKeys, Key{
