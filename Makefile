@@ -55,7 +55,7 @@ PATCH_PARTS  := go protocol recovery corruption migration earlier docker package
 .PHONY: help help-all build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
 .PHONY: compat hadoop-tools kill-long hadoop-suites
-.PHONY: docker-test systemd-test restart-test package-test switch-test ansible-test kubernetes-test fresh-machine-test
+.PHONY: docker-test systemd-test restart-test package-test switch-test new-cluster-test ansible-test kubernetes-test fresh-machine-test
 .PHONY: fmt vet shellcheck lint api vuln generate verify-generate picture tidy-check bench bench-java
 .PHONY: long evidence release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
 
@@ -228,6 +228,9 @@ package-test: ### install, upgrade and remove the last commit's packages in a bo
 switch-test: hadoop-tools ### switch a service from Java to gojn and back while a NameNode writes (3 min; root, JDK 17, Maven)
 	./scripts/switch-test.sh $(lastword $(DEBIAN))
 
+new-cluster-test: hadoop-tools ### follow docs/new-cluster.md on three booted hosts (3 min; root, JDK 17, Maven)
+	./scripts/new-cluster-test.sh
+
 ansible-test: hadoop-tools ### lint the playbooks, and run them against four booted hosts while a client writes (15 min; root, JDK 17, Maven, a KDC)
 	./scripts/ansible-test.sh
 
@@ -350,8 +353,8 @@ long-mutants-security: ### mutation tests of access control: ACLs, principals, g
 
 long-fuzz: fuzz ### each fuzz target for 30 seconds
 
-long-newcomer: ### the README's commands on a fresh Debian, the demo, and gojn-switch and restarts during writes
-	$(MAKE) -k fresh-machine-test demo switch-test restart-test DEBIAN='bullseye trixie'
+long-newcomer: ### the README's commands on a fresh Debian, the demo, a new cluster, and gojn-switch and restarts during writes
+	$(MAKE) -k fresh-machine-test demo new-cluster-test switch-test restart-test DEBIAN='bullseye trixie'
 
 long-figures: ### the README's benchmarks, in which gojn must match or beat Java
 	$(MAKE) bench-java BENCH_ONLY='^one node, 150 B, one writer|^memory after|^start to first|^NameNode, 1 client'

@@ -1,32 +1,20 @@
 #!/usr/bin/env bash
 # Lints the playbooks, and runs them over ssh against four booted Debian hosts with Kerberos and ZKFCs, while a client writes. Runs are
-# killed and repeated. The hosts share a bridge in the network namespace of the first, where Ansible, the KDC and the client run too.
+# killed and repeated. Ansible, the KDC and the client are this machine's programs, in the hosts' network.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. scripts/booted-debian.sh
-
-patience=600 # JVMs start slowly
 hosts=(m1 m2 m3 m4)
+. scripts/booted-hosts.sh
+
 site=$scratch/site # has the same path on each host
 venvs=$(dirname "$cache")/ansible
 oldest=$venvs/ansible-core-2.15.13 newest=$venvs/ansible-lint-26.11.0 # The linter brings a recent ansible-core.
 export KRB5_CONFIG=$site/krb5.conf KRB5_KDC_PROFILE=$site/kdc.conf KRB5CCNAME=FILE:$scratch/tickets
-declare -A works leaders nspawns
-
-# use <host> directs the helpers of booted-debian.sh to a host. on <host> <command...> runs a helper or a command for that host.
-use() { name=gojn-ansible-$$-$1 work=${works[$1]:-} leader=${leaders[$1]:-} nspawn=${nspawns[$1]:-}; }
-on() { (use "$1" && "${@:2}"); }
-each() { for host in "${hosts[@]}"; do on "$host" "$@"; done | paste -sd ' '; }
-address() { echo "192.0.2.${1#m}"; }
-in_lan() { nsenter -t "${leaders[m1]}" -n -- "$@"; }
-
-finish() {
+stop_clients() {
   [ -z "${playbook:-}" ] || kill -KILL -- "-$playbook" 2>/dev/null || true
   rm -f "$scratch/writing"
-  for host in "${hosts[@]}"; do use "$host" && halt; done
-  rm -rf "$scratch"
 }
-trap '[ $? = 0 ] || failed=1; finish' EXIT
+trap '[ $? = 0 ] || failed=1; stop_clients; halt_hosts' EXIT
 
 install_ansible() {
   local venv package
@@ -76,53 +64,20 @@ configure() { # configure <directory>
     >"$1/hdfs-site.xml"
 }
 
-java_unit() { # java_unit <name> <suffix of the configuration directory> <arguments of hdfs>. No unit restarts a daemon that aborts.
-  printf '%s\n' '[Service]' User=hdfs "Environment=HADOOP_CONF_DIR=/etc/hadoop/conf.$2" "ExecStart=/usr/bin/hdfs ${*:3}" \
-    SuccessExitStatus=143 '[Install]' WantedBy=multi-user.target >"$work/root/etc/systemd/system/$1.service"
-}
-
-# make_template fills $work/root with what all hosts have in common. The NameNode's unit does not have the default name.
-make_template() {
-  local host root
-  new_root bookworm openssh-server python3-apt krb5-user xz-utils
-  root=$work/root
+# make_site_template adds ssh, Kerberos and the Java services to what all hosts have. The NameNode's unit does not have the default name.
+make_site_template() {
+  make_template openssh-server python3-apt krb5-user xz-utils
+  local root=$work/root
   chroot "$root" sh -c 'groupadd hadoop && useradd --system --gid hadoop hdfs && install -d -o hdfs /data /data/journal'
-  { echo 127.0.0.1 localhost; for host in "${hosts[@]}"; do echo "$(address "$host") $host"; done; } >"$root/etc/hosts"
-  sed -i 's/^hosts:.*/hosts: files/' "$root/etc/nsswitch.conf"
-  ln -sf /dev/null "$root/etc/systemd/system/apt-daily.timer"
-  : >"$root/etc/machine-id"
   cp "$KRB5_CONFIG" "$root/etc/krb5.conf"
   ssh-keygen -q -t ed25519 -N '' -f "$scratch/key"
   install -D -m 600 "$scratch/key.pub" "$root/root/.ssh/authorized_keys"
-  install packaging/ansible/testdata/hdfs "$root/usr/bin/hdfs"
-  ln -s "$jdk/bin/java" "$root/usr/bin/java"
   configure "$root/etc/hadoop/conf.nn"
   configure "$root/etc/hadoop/conf.jn"
-  java_unit $unit jn journalnode
-  java_unit namenode nn namenode
-  java_unit hadoop-hdfs-zkfc nn zkfc
-  java_unit zookeeper nn zookeeper 2181 /data/zookeeper
-}
-
-boot_hosts() {
-  local host template=$work binds=(--bind-ro="$site" --bind-ro="$jars:/opt/hadoop" --bind-ro="$jdk")
-  [ ! -d /etc/java-17-openjdk ] || binds+=(--bind-ro=/etc/java-17-openjdk)
-  for host in "${hosts[@]}"; do
-    works[$host]=$(mktemp -d)
-    use "$host"
-    cp -a "$template/root" "$work/root"
-    echo "$host" >"$work/root/etc/hostname"
-    [ "$host" != m4 ] || sed -i 's/m3:8485/m4:8485/' "$work/root/etc/hadoop/conf.jn/hdfs-site.xml" # It is the new host.
-    boot bookworm --hostname="$host" --resolv-conf=off "${binds[@]}"
-    leaders[$host]=$leader nspawns[$host]=$nspawn
-    [ "$host" != m1 ] || in_lan ip link add lan up type bridge
-    [ "$host" != m1 ] || in_lan ip address add "$(address m1)/24" dev lan
-    [ "$host" != m1 ] || continue
-    in_lan ip link add "$host" up master lan type veth peer eth0 netns "$leader"
-    in_net ip address add "$(address "$host")/24" dev eth0
-    in_net ip link set eth0 up
-  done
-  rm -rf --one-file-system "$template"
+  java_unit $unit conf.jn journalnode
+  java_unit namenode conf.nn namenode
+  java_unit hadoop-hdfs-zkfc conf.nn zkfc
+  java_unit zookeeper conf.nn zookeeper 2181 /data/zookeeper
 }
 
 as_hdfs() { on "$1" inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/conf.nn hdfs "${@:2}" >>"$scratch/hdfs.log" 2>&1; }
@@ -270,7 +225,7 @@ switches_back() {
 
 lint() { (cd packaging/ansible && PATH=$newest/bin:$PATH ansible-lint --offline --strict --nocolor --project-dir . 2>&1); }
 
-for program in curl java krb5kdc kadmin.local kinit; do command -v $program >/dev/null || lacking "there is no $program"; done
+for program in curl krb5kdc kadmin.local kinit; do command -v $program >/dev/null || lacking "there is no $program"; done
 ./scripts/setup-server.sh ansible
 install_ansible
 install -d "$site"
@@ -281,11 +236,10 @@ for version in 0.0.1 0.0.2; do
   mv dist/gojn_*.deb "$scratch/$version.deb"
 done
 rm -r dist
-jars=$(go run ./compat-tests/fetch 3.4.2)
-jdk=$(dirname "$(dirname "$(readlink -f "$(command -v java)")")")
 make_realm >"$scratch/kdc.log"
-make_template
-boot_hosts
+make_site_template
+boot_hosts --bind-ro="$site"
+on m4 inside sed -i s/m3:8485/m4:8485/ /etc/hadoop/conf.jn/hdfs-site.xml # It is the new host.
 start_cluster
 touch "$scratch/writing" "$scratch/acknowledged"
 write &

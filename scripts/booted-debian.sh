@@ -63,6 +63,12 @@ xml() { # xml <key> <value>... prints a site file
   echo '</configuration>'
 }
 
+configure_node() { # gives the node an edits directory, and no peers
+  inside mkdir -p /etc/hadoop/conf
+  xml dfs.journalnode.edits.dir /data/1/journal | inside tee /etc/hadoop/conf/hdfs-site.xml >/dev/null
+  steps edits-dir
+}
+
 stand_ins() { # stand_ins <directory> builds fake Bigtop packages
   local format stand_in
   mkdir -p "$1"

@@ -91,7 +91,7 @@ installs() {
   expect "only root may change its files" "root:root 644 f root:root 755 d root:root 755 f" modes
   expect "it is not started" "inactive dead" sysd_state
   expect "nor enabled" disabled shows UnitFileState
-  steps configure
+  configure_node
   inside tar -xz -C /data/1/journal --strip-components=1 edits/cut <"$(echo storage/testdata/earlier/*-36cef15.tar.gz)"
   inside chown -R hdfs:hadoop /data/1/journal
   steps start
@@ -385,7 +385,7 @@ walk_hadoop_scripts() {
   boot "$release" --bind-ro="$packages:/mnt"
   tar -c -C packaging/hadoop/testdata --mode=a+rX . | inside tar -x -C /opt
   steps deb /mnt/old
-  steps configure
+  configure_node
   inside install -d -o hdfs /run/hadoop /var/log/hadoop
   echo 'export JAVA_HOME=/opt/fakes HADOOP_PID_DIR=/run/hadoop HADOOP_LOG_DIR=/var/log/hadoop HADOOP_IDENT_STRING=hdfs HADOOP_NICENESS=0' |
     inside tee /etc/hadoop/conf/hadoop-env.sh >/dev/null

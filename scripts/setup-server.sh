@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# setup-server.sh slapd|samba|carbon|nscd|disks|ansible installs the Debian packages of programs that the tests start
+# setup-server.sh slapd|samba|carbon|nscd|disks|network|ansible installs the Debian packages of programs that the tests start
 # themselves. It keeps their services from starting, both now and at boot. It does nothing if the packages are already
 # installed.
 set -euo pipefail
@@ -13,13 +13,14 @@ case ${1:-} in
   carbon) packages=(graphite-carbon) units=(carbon-cache) ;;
   nscd) packages=(nscd) units=(nscd) ;;
   disks) packages=(e2fsprogs xfsprogs btrfs-progs qemu-user-static) ;;
-  ansible) packages=(python3-venv openssh-client iproute2) ;;
+  network) packages=(iproute2) ;;
+  ansible) packages=(python3-venv openssh-client) ;;
   samba)
     packages=(samba samba-ad-dc samba-ad-provision ldb-tools)
     installed samba || units+=(smbd nmbd samba-ad-dc)
     installed winbind || units+=(winbind)
     ;;
-  *) echo "usage: $0 slapd|samba|carbon|nscd|disks|ansible" >&2 && exit 2 ;;
+  *) echo "usage: $0 slapd|samba|carbon|nscd|disks|network|ansible" >&2 && exit 2 ;;
 esac
 for package in "${packages[@]}"; do
   installed "$package" || missing+=("$package")

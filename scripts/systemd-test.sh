@@ -10,7 +10,7 @@ site_xml() { xml "$@" | inside tee /etc/hadoop/conf/hdfs-site.xml >/dev/null; }
 
 comes_up() {
   inside gojn-switch install
-  steps configure
+  configure_node
   steps start
   expect "it is active" "active running" sysd_state
   expect "the status has addresses" "*no journals yet; RPC 0.0.0.0:8485, HTTP 0.0.0.0:8480" shows StatusText

@@ -258,7 +258,7 @@ var repairPaths = []struct{ name, message, detail string }{
 	{"cut for a later writer", "the end of a damaged segment was cut off", "from a later NameNode"},
 	{"torn batch cut", "the end of a damaged segment was cut off", "partly written on every node"},
 	{"repair fails, and is tried again", "a damaged segment cannot be repaired", ""},
-	{"holes of a recovery's download filled", "cannot download the segment of a recovery", "taken from other copies"},
+	{"holes of a recovery's download filled", "cannot download the segment of a recovery", "has been repaired with"},
 	{"a recovery's download from another source", "cannot download the segment of a recovery", "error=Image transfer"},
 	{"a recovery's download", "accepted recovery", "downloaded=true"},
 	{"segment trusted again", "log segment is complete again", ""},

@@ -104,8 +104,8 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 }
 
 // ErrNoJournals is the error of Open if the configuration names no journal.
-var ErrNoJournals = errors.New(
-	"dfs.namenode.shared.edits.dir is not set: specify the configuration directory with --config or HADOOP_CONF_DIR")
+var ErrNoJournals = errors.New("dfs.namenode.shared.edits.dir is not set: " +
+	"set it in hdfs-site.xml, in the directory that --config or HADOOP_CONF_DIR names")
 
 // chooseJournals returns the wanted journals, or all configured journals if wanted is empty. The badKeys argument
 // reports invalid configuration keys. Such a key may hide a journal, so it makes a request for all journals fail.

@@ -37,8 +37,8 @@ var (
 	}, protectionLevels)
 	saslResolver = newKey(kerberosKeys, Key{
 		Name: "hadoop.security.saslproperties.resolver.class",
-		Doc: "`" + defaultResolver + "`, which changes nothing, or `" + portResolver + "`, which reads the next two " +
-			"keys. Other classes are not supported.",
+		Doc: "`" + defaultResolver + "`, which changes nothing, or `" + portResolver + "`, which reads " +
+			"`ingress.port.sasl.configured.ports` and `ingress.port.sasl.prop.<port>`. Other classes are not supported.",
 	}, value.Text)
 	resolverPorts = newKey(kerberosKeys, Key{
 		Name: "ingress.port.sasl.configured.ports",

@@ -158,9 +158,9 @@ func (w *Download) checkFits(segs []storage.Segment) error {
 	s, overlaps := storage.Overlapping(segs, w.Segment)
 	switch {
 	case overlaps && s.InProgress:
-		return fmt.Errorf("%w: %s has the beginning of %s in it", ErrSyncSkipped, w.Name, s.Name)
+		return fmt.Errorf("%w: %s contains the first txid of the local segment %s", ErrSyncSkipped, w.Name, s.Name)
 	case overlaps:
-		return fmt.Errorf("%w: %s is here, and %s overlaps it", ErrSyncSkipped, s.Name, w.Name)
+		return fmt.Errorf("%w: %s overlaps the local segment %s", ErrSyncSkipped, w.Name, s.Name)
 	}
 	return nil
 }

@@ -314,7 +314,7 @@ func (p *Repairer) Refill(ctx context.Context, d *storage.Download, accept journ
 	if !filled {
 		return g.withProblems(cmp.Or(err, missingTxError(merged.Last+1)))
 	}
-	damage := fmt.Errorf("the downloaded segment is corrupt: %d transactions were taken from other copies", merged.Filled)
+	damage := fmt.Errorf("the downloaded segment was corrupt, and has been repaired with %d transactions from other nodes", merged.Filled)
 	p.journal.Emit(journal.SourceFailed{State: accept, From: url, Err: damage})
 	_, err = merge.To(d)
 	return err

@@ -89,11 +89,11 @@ func (c *Context) Wrap(message []byte, seal bool) []byte {
 
 var (
 	errNotWrapToken = errors.New("the message is not a wrap token of Kerberos 5")
-	errChecksum     = errors.New("the checksum of the message is wrong: it was changed on its way")
+	errChecksum     = errors.New("the checksum of the message is wrong: the message was modified in transit")
 )
 
 func outOfOrder(got, want uint64) error {
-	return fmt.Errorf("message %d came where %d was due: one was repeated, left out or moved", got, want)
+	return fmt.Errorf("received message %d instead of %d: a message was repeated, dropped or reordered", got, want)
 }
 
 // Unwrap verifies token, returns the message in it, and reports whether the message was encrypted. It may overwrite
@@ -152,7 +152,7 @@ func (c *Context) decrypt(header, body []byte, extra int) ([]byte, error) {
 	inner := [wrapHeaderLen]byte(plain[end:])
 	copy(inner[6:8], header[6:8]) // ignore the rotation count, which the sender sets after encrypting
 	if subtle.ConstantTimeCompare(inner[:], header) != 1 {
-		return nil, errors.New("the header of the message was changed on its way")
+		return nil, errors.New("the header of the message was modified in transit")
 	}
 	return plain[:end-extra], nil
 }

@@ -79,7 +79,7 @@ func (s *serverSession) Step(token []byte) (reply []byte, done bool, err error) 
 	case s.offerSent:
 		return nil, true, s.acceptLayerChoice(token)
 	case len(token) > 0:
-		return nil, false, errors.New("the client sent a token where none was due")
+		return nil, false, errors.New("the client sent a token where the SASL handshake expects an empty response")
 	}
 	s.offerSent = true
 	offer := []byte{byte(s.mechanism.offered), maxMessageSize >> 16, maxMessageSize >> 8 & 0xff, maxMessageSize & 0xff}

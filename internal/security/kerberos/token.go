@@ -86,9 +86,9 @@ func unframe(token, kind []byte) ([]byte, error) {
 	if body, ok := bytes.CutPrefix(body, tokenError); ok {
 		var refused messages.KRBError
 		if err := refused.Unmarshal(body); err != nil {
-			return nil, errors.New("the other side refuses, for a reason that cannot be read")
+			return nil, errors.New("the server has rejected the authentication with an error that cannot be decoded")
 		}
-		return nil, fmt.Errorf("the other side refuses: %w", refused)
+		return nil, fmt.Errorf("the server has rejected the authentication: %w", refused)
 	}
 	if body, ok = bytes.CutPrefix(body, kind); !ok {
 		return nil, errors.New("the token of Kerberos 5 is of another kind")

@@ -28,6 +28,7 @@ var scopes = []scope{
 	{files: `docs/operations\.md`, affects: allExcept(`go`), relevant: withoutProse},
 	{files: `docs/(troubleshooting|fsck|restore|monitoring)\.md`, affects: only(operatorParts)}, // The tests quote their prose.
 	{files: `docs/(install|hadoop-scripts)\.md`, affects: only(installParts), relevant: withoutProse},
+	{files: `docs/new-cluster\.md`, affects: only(`newcomer`), relevant: withoutProse},
 	{files: `docs/containers\.md`, affects: only(`docker`), relevant: withoutProse},
 	{files: `docs/security\.md`, affects: only(`security`)},
 	{files: `docs/kubernetes\.md|packaging/helm/.*`, affects: only(`kubernetes`)},

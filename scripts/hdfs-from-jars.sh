@@ -15,4 +15,4 @@ zookeeper) class=org.apache.zookeeper.server.ZooKeeperServerMain ;;
 esac
 exec java "-Dproc_$command" -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true \
   -Dzookeeper.admin.enableServer=false -Dzookeeper.sasl.client=false --add-opens=java.base/java.lang=ALL-UNNAMED \
-  -cp "${HADOOP_CONF_DIR:?}:/opt/hadoop/lib/*:/opt/hadoop" "$class" "$@"
+  -cp "${HADOOP_CONF_DIR:-/etc/hadoop/conf}:/opt/hadoop/lib/*:/opt/hadoop" "$class" "$@"
