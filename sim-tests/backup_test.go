@@ -14,6 +14,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/sim-tests/history"
 	"gojn/storage/vfs"
 )
@@ -124,7 +125,7 @@ func (b *backupRunner) run(ctx context.Context, before decidedLog) string {
 			w.count("backup: succeeds")
 			b.checkComplete(before)
 		}
-		if b.refused = backup.Refused(err); b.refused {
+		if b.refused = filestore.Refused(err); b.refused {
 			if w.count("backup: refused"); !b.logReplaced && !b.upgraded {
 				w.fail(ruleOneLog, "backup refuses: %v", err)
 			}

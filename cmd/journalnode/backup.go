@@ -13,6 +13,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 )
@@ -198,7 +199,7 @@ func (b *backupRun) runRound() []backupResult {
 		saving.Go(func() {
 			showProgress := b.interval == 0 || len(journals) == 1
 			saved, err := b.save(j, &state.session, showProgress)
-			r := backupResult{Saved: saved, Refused: backup.Refused(err), Error: errorText(err)}
+			r := backupResult{Saved: saved, Refused: filestore.Refused(err), Error: errorText(err)}
 			r.Journal = j.ID
 			b.maintain(state, &r)
 			results[i] = r

@@ -6,6 +6,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"gojn/internal/admin/backup"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -17,7 +18,7 @@ func listBackup(t *tool, conf hadoopconf.Options) error {
 		}
 	}
 	target, err := backup.Open(t.ctx, t.positional[0], conf)
-	if backup.Refused(err) {
+	if filestore.Refused(err) {
 		result := map[string]any{"ok": false, "error": err.Error()}
 		return t.reportOutcome(false, result, func() { t.linef("refused: %v", err) })
 	}

@@ -10,6 +10,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
+	"gojn/internal/admin/backup/filestore"
 )
 
 func restoreCommand() *cli.Command {
@@ -37,7 +38,7 @@ command refuses, and 2 after an error.`,
 		),
 		Action: toolAction(2, func(t *tool) error {
 			err := restore(t)
-			if backup.Refused(err) {
+			if filestore.Refused(err) {
 				return refuseRestore(t, err.Error())
 			}
 			return err

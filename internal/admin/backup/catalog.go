@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 )
 
@@ -60,7 +61,7 @@ const maxTargetErrors = 20
 // tolerateReadError reports whether the command can continue without the file whose read failed with err. If so, it
 // records the error.
 func (c *catalog) tolerateReadError(err error) bool {
-	if isDamage(err) {
+	if filestore.IsDamage(err) {
 		c.problems = append(c.problems, err.Error())
 		return true
 	}

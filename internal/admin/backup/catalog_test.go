@@ -51,7 +51,7 @@ func TestVerifyFindsReplacedEntries(t *testing.T) {
 			nodetest.Must(t, smallfile.ReplaceUnsynced(w.mem, dir+name, data))
 		}
 		if names == nil {
-			nodetest.Must(t, w.removeAll(dir))
+			nodetest.Must(t, w.store.RemoveAll(dir))
 		}
 		w.wantSpans("[0-3 7-9]")
 		if got := strings.Join(verify(t, w.Target).Problems, "; "); !strings.Contains(got, want) {

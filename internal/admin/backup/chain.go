@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+
+	"gojn/internal/admin/backup/filestore"
 )
 
 // A chain is the backup of one journal: a sequence of numbered entries that are linked by their hashes.
 type chain struct {
-	store
+	store    filestore.Store
 	dir      string
 	start    startRecord
 	numbers  []int          // entry numbers from start onward, in ascending order
@@ -40,7 +42,7 @@ func (t *Target) openChain(journal string) (*chain, error) {
 
 // scanDir lists the chain's directory and updates c with the entries found there.
 func (c *chain) scanDir() error {
-	names, err := c.list(c.dir)
+	names, err := c.store.List(c.dir)
 	if err != nil && !isNotExist(err) {
 		return err
 	}
@@ -72,7 +74,7 @@ func (c *chain) entryDir(number int) string { return fmt.Sprintf("%s/%010d", c.d
 
 func (c *chain) readEntry(number int) (*entry, error) {
 	e := new(entry)
-	err := c.read(path.Join(c.entryDir(number), entryFile), e.decode)
+	err := c.store.Read(path.Join(c.entryDir(number), entryFile), e.decode)
 	if err == nil && e.Number != number {
 		err = fmt.Errorf("the file is misplaced: it describes backup entry %d", e.Number)
 	}
@@ -106,7 +108,7 @@ func (c *chain) walkBack(e *entry, visit func(*entry) bool) error {
 		firstSegmentOfRange := !e.isImage() && e.First == e.ContiguousFrom
 		prevInOtherRange := err == nil && prev.ContiguousFrom != e.ContiguousFrom
 		switch {
-		case firstSegmentOfRange && (isDamage(err) || prevInOtherRange):
+		case firstSegmentOfRange && (filestore.IsDamage(err) || prevInOtherRange):
 			// The contiguous range starts with e. Being its first segment is not enough to show that, because a range
 			// can also start with an image.
 			return nil
@@ -121,7 +123,7 @@ func (c *chain) walkBack(e *entry, visit func(*entry) bool) error {
 }
 
 func brokenLinkError(e *entry) error {
-	return refusef("entry %d does not follow entry %d: the hash chain is broken", e.Number, e.Number-1)
+	return filestore.Refusef("entry %d does not follow entry %d: the hash chain is broken", e.Number, e.Number-1)
 }
 
 // append saves the content that fill writes as the entry after head, or as the first entry if head is nil. It sets the
@@ -138,21 +140,21 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 	}
 	err := create(c.store, c.entryDir(e.Number), func(tmp string) error {
 		compress := func(w io.Writer) error { return c.pack(ctx, e, w, fill) }
-		if err := c.write(path.Join(tmp, e.fileName()+".zst"), compress); err != nil {
+		if err := c.store.Write(path.Join(tmp, e.fileName()+".zst"), compress); err != nil {
 			return err
 		}
 		return c.writeEntry(ctx, tmp, e)
 	})
 	if err != nil {
 		if other, _ := c.readEntry(e.Number); other != nil && other.hash != e.hash {
-			return refusef("another backup has just written entry %d of %s: run only one backup per target", e.Number, c.dir)
+			return filestore.Refusef("another backup has just written entry %d of %s: run only one backup per target", e.Number, c.dir)
 		}
 		return fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err)
 	}
 	c.heads.remember(c.dir, e)
 	for name, number := range c.partials {
 		if number <= e.Number { // the number is taken, so no process can complete this entry
-			_ = c.removeAll(path.Join(c.dir, name)) // best effort: a later backup tries again
+			_ = c.store.RemoveAll(path.Join(c.dir, name)) // best effort: a later backup tries again
 			delete(c.partials, name)
 		}
 	}
@@ -173,7 +175,7 @@ func (c *chain) writeEntry(ctx context.Context, dir string, e *entry) error {
 	if e.Number != 1 {
 		return nil
 	}
-	entryErr := c.read(path.Join(dir, entryFile), new(entry).decode)
+	entryErr := c.store.Read(path.Join(dir, entryFile), new(entry).decode)
 	dataErr := c.unpackFrom(ctx, dir, e, io.Discard)
 	if err := cmp.Or(entryErr, dataErr); err != nil {
 		return fmt.Errorf("the file was written, but cannot be read back: %w", err)
@@ -223,7 +225,7 @@ func (c *chain) unpack(ctx context.Context, e *entry, w io.Writer) error {
 }
 
 func (c *chain) unpackFrom(ctx context.Context, dir string, e *entry, w io.Writer) error {
-	return c.read(path.Join(dir, e.fileName()+".zst"), func(r io.Reader) error {
+	return c.store.Read(path.Join(dir, e.fileName()+".zst"), func(r io.Reader) error {
 		decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
 		if err != nil {
 			return err

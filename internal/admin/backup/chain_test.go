@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -20,7 +21,7 @@ func TestAppendRace(t *testing.T) {
 	err = a.append(t.Context(), nil, &entry{Range: txids(1, 3)}, func(io.Writer) error {
 		return b.append(t.Context(), nil, winner, func(io.Writer) error { return nil })
 	})
-	if names, _ := a.list(a.dir); !Refused(err) || len(names) != 1 || verify(t, target).Hash != winner.hash {
+	if names, _ := a.store.List(a.dir); !filestore.Refused(err) || len(names) != 1 || verify(t, target).Hash != winner.hash {
 		t.Errorf("%v; the target has %v", err, names)
 	}
 }
@@ -52,7 +53,7 @@ func TestAppendSurvivesFaults(t *testing.T) {
 			w.Target = memTarget(disk)
 			w.wantSave("ok")
 			w.wantSpans("[0-6]")
-			if names, _ := w.list("/saved/ns1"); fmt.Sprint(names) != "[0000000001 0000000002 0000000003]" {
+			if names, _ := w.store.List("/saved/ns1"); fmt.Sprint(names) != "[0000000001 0000000002 0000000003]" {
 				t.Fatalf("operation %d: %v", at, names)
 			}
 		}
@@ -88,15 +89,15 @@ func failingTarget(mem *vfs.Mem, kind string) *Target {
 func TestAppendedEntry(t *testing.T) {
 	target := appendEntries(t, memTarget(vfs.NewMem()), "1-3@0")
 	for number := 1; number <= 3; number++ {
-		nodetest.Must(t, target.mkdir(fmt.Sprintf("/saved/ns1/%010d.partial-x", number)))
+		nodetest.Must(t, target.store.Mkdir(fmt.Sprintf("/saved/ns1/%010d.partial-x", number)))
 	}
 	c, e := mustOpenChain(t, target), &entry{Range: txids(4, 6)}
 	const size = 300_000 // several zstd blocks
 	nodetest.Must(t, c.append(t.Context(), mustReadHead(t, c), e, fillFrom(io.LimitReader(strings.NewReader(strings.Repeat("x", size)), size))))
-	if packed, err := c.size(c.entryDir(2) + "/" + e.fileName() + ".zst"); err != nil || e.CompressedSize != packed || e.Size != size {
+	if packed, err := c.store.Size(c.entryDir(2) + "/" + e.fileName() + ".zst"); err != nil || e.CompressedSize != packed || e.Size != size {
 		t.Errorf("%+v for a file of %d bytes, %v", e, packed, err)
 	}
-	if names, _ := c.list(c.dir); fmt.Sprint(names) != "[0000000001 0000000002 0000000003.partial-x]" {
+	if names, _ := c.store.List(c.dir); fmt.Sprint(names) != "[0000000001 0000000002 0000000003.partial-x]" {
 		t.Errorf("the target has %v", names)
 	}
 }
@@ -115,7 +116,7 @@ func TestOnlyFirstEntryIsReadBack(t *testing.T) {
 func TestUnrelatedDirectoriesAreIgnored(t *testing.T) {
 	target := appendEntries(t, memTarget(vfs.NewMem()), "1-3@0")
 	for _, name := range []string{"0000000000", "7", "notes", startRecord{1, 5}.name(), "tail/99"} {
-		nodetest.Must(t, target.mkdirAll("/saved/ns1/"+name))
+		nodetest.Must(t, target.store.MkdirAll("/saved/ns1/"+name))
 	}
 	c := mustOpenChain(t, target)
 	if _, tails, err := c.listTails(); err != nil || len(tails) > 0 || len(c.numbers) != 1 || len(c.pruned) > 0 || c.start.imageTxID != 0 {
@@ -129,7 +130,7 @@ func TestHeadIsRemembered(t *testing.T) {
 	target := appendEntries(t, memTarget(vfs.NewMem()), "1-3@0")
 	target.heads = new(knownHeads)
 	mustReadHead(t, mustOpenChain(t, target))
-	nodetest.Must(t, target.removeAll("/saved/ns1"))
+	nodetest.Must(t, target.store.RemoveAll("/saved/ns1"))
 	if _, err := target.openChain("ns1"); err == nil {
 		t.Error("the loss is not noticed")
 	}
@@ -140,7 +141,7 @@ func TestHeadIsRemembered(t *testing.T) {
 func TestWalkBack(t *testing.T) {
 	for lost, want := range map[int]string{0: "[3 2] <nil>", 1: "[3 2] <nil>", 2: "[3] entry 2: "} {
 		c := mustOpenChain(t, appendEntries(t, memTarget(vfs.NewMem()), "1-3@0 7-9@0 10-12@0"))
-		nodetest.Must(t, c.removeAll(c.entryDir(lost)))
+		nodetest.Must(t, c.store.RemoveAll(c.entryDir(lost)))
 		var visited []int
 		err := c.walkBack(mustReadHead(t, c), func(e *entry) bool { visited = append(visited, e.Number); return true })
 		if got := fmt.Sprint(visited, err); !strings.HasPrefix(got, want) {
@@ -149,7 +150,7 @@ func TestWalkBack(t *testing.T) {
 	}
 	c := mustOpenChain(t, appendEntries(t, memTarget(vfs.NewMem()), "1-3@0"))
 	err := c.walkBack(&entry{Number: 2, ContiguousFrom: 1, Range: txids(4, 6)}, func(*entry) bool { return true })
-	if !Refused(err) || !strings.Contains(err.Error(), "entry 2 does not follow entry 1") {
+	if !filestore.Refused(err) || !strings.Contains(err.Error(), "entry 2 does not follow entry 1") {
 		t.Errorf("another hash: %v", err)
 	}
 }

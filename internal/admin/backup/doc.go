@@ -57,19 +57,12 @@
 //
 // Targets and errors:
 //
-//	target.go       Target, the store interface, and the classes of read errors
-//	refusal.go      errors that retrying cannot fix
+//	target.go       Target
 //	place.go        opening a target by name
+//	hdfs.go         opening a target in HDFS
 //	newtarget.go    rejecting unsuitable locations for a new backup
 //	local.go        the store for a local directory
 //	owner.go        preserving the owner of a local target
 //
-// Targets in HDFS, which use the library github.com/colinmarc/hdfs:
-//
-//	hdfs.go           resolving hdfs:// and viewfs:// URLs
-//	hdfsstore.go      the store, which retries failed operations
-//	hdfssession.go    finding the active NameNode and relaying the library's RPCs
-//	hdfscalls.go      making RPCs, with backoff for a busy NameNode
-//	hdfsdatanodes.go  connecting to DataNodes and excluding failed ones
-//	hdfszones.go      encryption zones
+// The package filestore has the interface of a target's file system, and hdfsstore implements it for HDFS.
 package backup

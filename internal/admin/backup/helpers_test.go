@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
@@ -187,7 +188,7 @@ func (w *fixture) save() string {
 	defer w.mu.Lock()
 	saved, err := w.Save(w.Context(), w.source(), noProgress)
 	switch w.saved = saved; {
-	case Refused(err):
+	case filestore.Refused(err):
 		return "refused: " + err.Error()
 	case err != nil:
 		return "failed: " + err.Error()

@@ -9,12 +9,13 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 )
 
 const newTargetAdvice = "this backup cannot be continued, so start a new backup in a new target"
 
 func divergedErrorf(format string, args ...any) error {
-	return refusef("%s: the cluster was restored or rolled back; %s", fmt.Sprintf(format, args...), newTargetAdvice)
+	return filestore.Refusef("%s: the cluster was restored or rolled back; %s", fmt.Sprintf(format, args...), newTargetAdvice)
 }
 
 // sameHistory reports whether the cluster is known to contain the same transactions as the end of the backup. It
@@ -50,7 +51,7 @@ func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
 		}
 		return !known
 	})
-	if errors.Is(err, errNoCopy) || (err == nil && isDamage(walkErr)) {
+	if errors.Is(err, errNoCopy) || (err == nil && filestore.IsDamage(walkErr)) {
 		return false, nil
 	}
 	return known, cmp.Or(err, walkErr)

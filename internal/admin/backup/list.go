@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 )
 
@@ -73,9 +74,9 @@ func (c *catalog) markMissingFiles(ctx context.Context) error {
 		if e.isTail() {
 			continue
 		}
-		if _, err := c.size(path.Join(c.entryDir(e.Number), e.fileName()+".zst")); err != nil {
+		if _, err := c.store.Size(path.Join(c.entryDir(e.Number), e.fileName()+".zst")); err != nil {
 			err = c.entryError(e.Number, e.fileName(), err)
-			if !isDamage(err) {
+			if !filestore.IsDamage(err) {
 				return err
 			}
 			c.intact[e] = false

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 )
 
@@ -47,7 +48,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 		return JournalReplaced, warning, nil
 	}
 	refuse := func(format string, args ...any) (JournalUse, string, error) {
-		return "", "", refusef("the journal may have edits after txid %d, but %s. To discard those edits, use --to %[1]d",
+		return "", "", filestore.Refusef("the journal may have edits after txid %d, but %s. To discard those edits, use --to %[1]d",
 			p.TxID, fmt.Sprintf(format, args...))
 	}
 	empty := seen.Count(func(n admin.Node) bool {
@@ -57,7 +58,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 	switch {
 	case len(seen.Nodes) > 0 && empty == len(seen.Nodes):
 		return JournalReplaced, "", nil
-	case Refused(err):
+	case filestore.Refused(err):
 		return replace(err)
 	case err != nil:
 		return JournalUnknown, p.unknownJournalWarning(firstNodeError(seen, err)), nil
@@ -70,7 +71,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 	proved, err := p.compareWithJournal(ctx, c, s)
 	endUnknown := func(n admin.Node) bool { return !n.Listed && n.Last == 0 }
 	switch {
-	case Refused(err):
+	case filestore.Refused(err):
 		why := strings.TrimSuffix(err.Error(), "; "+newTargetAdvice)
 		if p.anyNodeMatchesBackup(ctx, c, s) {
 			return refuse("the nodes differ from each other (run journalnode fsck): %s", why)

@@ -9,57 +9,58 @@ import (
 	"os"
 	"path"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/storage/vfs"
 )
 
 type localStore struct{ fs vfs.FS }
 
-func (s localStore) list(dir string) (names []string, err error) {
+func (s localStore) List(dir string) (names []string, err error) {
 	entries, err := s.fs.ReadDir(dir)
 	for _, e := range entries {
 		if !e.Type().IsRegular() {
 			names = append(names, e.Name())
 		}
 	}
-	return names, wrapAccessError(err)
+	return names, filestore.WrapAccessError(err)
 }
 
-func (s localStore) read(name string, use func(io.Reader) error) error {
+func (s localStore) Read(name string, use func(io.Reader) error) error {
 	f, err := s.fs.OpenFile(name, os.O_RDONLY, 0)
 	if err != nil {
-		return wrapAccessError(err)
+		return filestore.WrapAccessError(err)
 	}
 	defer f.Close()
-	return consumeReader(io.NewSectionReader(f, 0, math.MaxInt64), use)
+	return filestore.ConsumeReader(io.NewSectionReader(f, 0, math.MaxInt64), use)
 }
 
-func (s localStore) size(name string) (int64, error) {
+func (s localStore) Size(name string) (int64, error) {
 	info, err := s.fs.Stat(name)
 	if err != nil {
-		return 0, wrapAccessError(err)
+		return 0, filestore.WrapAccessError(err)
 	}
 	return info.Size(), nil
 }
 
-func (s localStore) mkdirAll(dir string) error {
+func (s localStore) MkdirAll(dir string) error {
 	if _, err := s.fs.Stat(dir); !isNotExist(err) {
 		return err
 	}
-	if err := s.mkdirAll(path.Dir(dir)); err != nil {
+	if err := s.MkdirAll(path.Dir(dir)); err != nil {
 		return err
 	}
-	return s.mkdir(dir)
+	return s.Mkdir(dir)
 }
 
-func (s localStore) mkdir(dir string) error {
-	if err := s.fs.Mkdir(dir, dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
+func (s localStore) Mkdir(dir string) error {
+	if err := s.fs.Mkdir(dir, filestore.DirMode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return s.fs.SyncDir(path.Dir(dir))
 }
 
-func (s localStore) write(name string, fill func(io.Writer) error) error {
-	f, err := s.fs.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+func (s localStore) Write(name string, fill func(io.Writer) error) error {
+	f, err := s.fs.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, filestore.FileMode)
 	if err != nil {
 		return err
 	}
@@ -73,13 +74,13 @@ func (s localStore) write(name string, fill func(io.Writer) error) error {
 	return s.fs.SyncDir(path.Dir(name))
 }
 
-func (s localStore) renameDir(from, to string) error {
+func (s localStore) RenameDir(from, to string) error {
 	if err := s.fs.Rename(from, to); err != nil {
 		return err
 	}
 	return s.fs.SyncDir(path.Dir(to))
 }
 
-func (s localStore) removeAll(dir string) error { return s.fs.RemoveAll(dir) }
+func (s localStore) RemoveAll(dir string) error { return s.fs.RemoveAll(dir) }
 
-func (localStore) close() error { return nil }
+func (localStore) Close() error { return nil }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/base/httperr"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
@@ -34,13 +35,13 @@ type nameNode struct {
 func configuredNameNodes(ctx context.Context, c *admin.Cluster, j peers.Journal) ([]*nameNode, error) {
 	configured, err := c.ConfiguredNameNodes(ctx, j)
 	if err != nil {
-		return nil, refusef("%w; the backup needs the NameNodes' addresses to download fsimages", err)
+		return nil, filestore.Refusef("%w; the backup needs the NameNodes' addresses to download fsimages", err)
 	}
 	s := &admin.Site{Conf: c.Conf}
 	var all []*nameNode
 	for _, n := range configured {
 		if n.ID == "" {
-			return nil, refusef("dfs.ha.namenodes is not set: backup requires NameNodes with HA")
+			return nil, filestore.Refusef("dfs.ha.namenodes is not set: backup requires NameNodes with HA")
 		}
 		origin := Origin{
 			Nameservice:       n.Nameservice,

@@ -1,15 +1,11 @@
 package backup
 
 import (
-	"cmp"
-	"fmt"
-	"net/url"
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
@@ -25,7 +21,7 @@ func (t *Target) checkNewBackup(from Source) error {
 	if why == nil {
 		return nil
 	}
-	names, err := t.list(t.root)
+	names, err := t.store.List(t.root)
 	if err != nil && !isNotExist(err) {
 		return err
 	}
@@ -61,11 +57,11 @@ func checkOutsideStorageDirs(root string, from Source) error {
 	entries := followLinks(filepath.Join(root, from.Journal.ID))
 	editsDir := from.Cluster.Settings.DirFor(from.Journal.Nameservice)
 	if followLinks(filepath.Join(editsDir, from.Journal.ID)) == entries {
-		return refusef("%s is the directory of a journal: %s", entries, instead) // even if it is not formatted yet
+		return filestore.Refusef("%s is the directory of a journal: %s", entries, instead) // even if it is not formatted yet
 	}
 	for dir := entries; dir != "/"; dir = filepath.Dir(dir) {
 		if owner := describeStorageDir(dir); owner != "" {
-			return refusef("%s is the directory of %s: %s", dir, owner, instead)
+			return filestore.Refusef("%s is the directory of %s: %s", dir, owner, instead)
 		}
 	}
 	return nil
@@ -98,42 +94,4 @@ func describeStorageDir(dir string) string {
 		}
 	}
 	return ""
-}
-
-// checkNotRedirected returns a refusal if fs.hdfs.impl applies a mount table to hdfs:// URLs, and Hadoop's client would
-// or might resolve hdfs://host/dir to another location. Following the mount table instead would abandon backups that
-// earlier versions of gojn wrote to the literal path.
-func checkNotRedirected(s *admin.Site, host, dir string) error {
-	class := s.Get("fs.hdfs.impl")
-	class = class[strings.LastIndex(class, ".")+1:]
-	if class != "ViewFileSystemOverloadScheme" && class != "ViewDistributedFileSystem" {
-		return nil
-	}
-	u := &url.URL{Scheme: "hdfs", Host: host, Path: dir}
-	if s.Get("fs.viewfs.mounttable.path") != "" {
-		return refusef("fs.hdfs.impl is %s with fs.viewfs.mounttable.path, which is not supported: "+
-			"specify the URL that the mount point links to, "+
-			"and use --target-config with site files that have no fs.hdfs.impl", class)
-	}
-	table := u.Hostname()
-	if strings.EqualFold(s.Get("fs.viewfs.ignore.port.in.mount.table.name"), "false") {
-		table = host
-	}
-	link, rest, err := findMount(s, table, dir)
-	if err != nil {
-		return fmt.Errorf("fs.hdfs.impl is %s, and %w", class, err)
-	}
-	if link == "" {
-		return nil
-	}
-	if to, err := url.Parse(link); err == nil && to.Scheme == "hdfs" {
-		sameHost := admin.RPCAddress(cmp.Or(to.Host, host)) == admin.RPCAddress(host)
-		if sameHost && path.Join("/", to.Path, rest) == dir {
-			return nil
-		}
-	}
-	destination := strings.TrimSuffix(link, "/") + path.Join("/", rest)
-	return refusef("fs.hdfs.impl is %s, whose mount table maps %s to %s: "+
-		"specify the mapped URL, or use viewfs:// instead of hdfs://",
-		class, u, strings.TrimSuffix(destination, "/"))
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 )
@@ -45,33 +44,6 @@ func TestNewBackupRefusedInStorageDir(t *testing.T) {
 	w.setCluster(0, ".1. .2.").wantSave("ok")
 	w.cluster.Journals[0].ID = "second"
 	if err := w.checkNewBackup(w.source()); err != nil {
-		t.Error(err)
-	}
-}
-
-func TestCheckNotRedirected(t *testing.T) {
-	const table, overload = "fs.viewfs.mounttable.", "org.apache.hadoop.fs.viewfs.ViewFileSystemOverloadScheme"
-	for _, c := range []struct{ class, host, dir, want string }{
-		{overload, "far", "/a/p", "maps hdfs://far/a/p to hdfs://other/b/p:"},
-		{"org.apache.hadoop.hdfs.ViewDistributedFileSystem", "far:8020", "/a", "to hdfs://other/b:"},
-		{overload, "far", "/s3/p", "to s3a://b/p:"},
-		{overload, "far", "/n/p", "linkNfly"},
-		{overload, "far", "/same/p", ""},
-		{overload, "far", "/p", ""},
-		{overload, "other", "/b/p", ""},
-		{overload, "moved", "/p", "to hdfs://moved/below/p:"},
-		{"org.apache.hadoop.hdfs.DistributedFileSystem", "far", "/a/p", ""},
-	} {
-		conf := openCluster(t, "fs.hdfs.impl", c.class, table+"far.link./a", "hdfs://other/b", table+"far.link./s3", "s3a://b/",
-			table+"far.link./same", "hdfs://far:8020/same", table+"far.linkNfly../n", "hdfs://far/1", table+"far.linkFallback", "hdfs://far/",
-			table+"moved.linkFallback", "hdfs://moved/below").Conf
-		err := checkNotRedirected(&admin.Site{Conf: conf}, c.host, c.dir)
-		if Refused(err) != (c.want != "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%v: %v", c, err)
-		}
-	}
-	conf := openCluster(t, "fs.hdfs.impl", overload, table+"path", "hdfs://far/tables").Conf
-	if err := checkNotRedirected(&admin.Site{Conf: conf}, "far", "/p"); !Refused(err) {
 		t.Error(err)
 	}
 }

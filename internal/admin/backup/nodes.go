@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
@@ -24,7 +25,7 @@ func (s *saver) segmentAt(ctx context.Context, n admin.Node, first storage.TxID)
 		return p.header.Get("X-Image-Edits-Name"), nil
 	case http.StatusForbidden:
 		if other, err := s.Cluster.Namespace(ctx, n, s.Journal); err == nil && other != s.identity.Namespace {
-			return "", refusef("the node belongs to %v, but the backup expects %v", other, s.identity.Namespace)
+			return "", filestore.Refusef("the node belongs to %v, but the backup expects %v", other, s.identity.Namespace)
 		}
 		err = errors.New("/getJournal is forbidden: " + admin.WhoMayReadEdits)
 	}
@@ -51,13 +52,13 @@ func (s *saver) pollJournalNodes(ctx context.Context) (err error) {
 		if err != nil {
 			s.excludeNode(&s.quorum.Nodes[i], err)
 		}
-		if Refused(err) {
+		if filestore.Refused(err) {
 			foreign++
 		}
 	}
 	switch readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); {
 	case foreign >= s.quorum.Majority():
-		return refusef("the JournalNodes have a different namespace: the backup expects %v", s.identity.Namespace)
+		return filestore.Refusef("the JournalNodes have a different namespace: the backup expects %v", s.identity.Namespace)
 	case readable == 0:
 		return errors.New("cannot read edits from any JournalNode")
 	}

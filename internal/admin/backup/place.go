@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
 	"gojn/storage/vfs"
 )
@@ -76,7 +77,7 @@ func checkDirName(name string) error {
 	var why string
 	switch first, _, _ := strings.Cut(name, "/"); {
 	case schemePrefix.MatchString(name):
-		return refusef("%s is not supported: %s", schemePrefix.FindString(name), accepted)
+		return filestore.Refusef("%s is not supported: %s", schemePrefix.FindString(name), accepted)
 	case strings.Contains(first, ":") && !nameWithTimestamp.MatchString(first), strings.HasPrefix(name, `\\`):
 		why = "looks like a remote path, which is not supported: mount it, and " + accepted
 	case strings.HasPrefix(name, "~"), strings.HasPrefix(name, "$"):
@@ -88,7 +89,7 @@ func checkDirName(name string) error {
 	default:
 		return nil
 	}
-	return refusef("%s %s; if you mean a directory with that name, specify ./%[1]s", name, why)
+	return filestore.Refusef("%s %s; if you mean a directory with that name, specify ./%[1]s", name, why)
 }
 
 func containsBackup(dir string) bool {
@@ -125,7 +126,7 @@ func (c *chain) checkKnownHead(end entry) error {
 			return err
 		}
 	}
-	return accessError{fmt.Errorf("%s no longer has the entry %d that was saved there: "+
+	return filestore.AccessError{Err: fmt.Errorf("%s no longer has the entry %d that was saved there: "+
 		"the target was unmounted, removed or replaced. Make the original target available again, "+
 		"or rerun the command to start a new backup", c.dir, end.Number)}
 }

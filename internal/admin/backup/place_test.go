@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
@@ -21,7 +22,7 @@ func TestOpenRejectsMisleadingNames(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"user@host:/x", "host:x", "nn01:8020/x", "[::1]:/x", "s3:bucket/x", "s3a://b/x", "file:///x", "file:/x", "hdfs:x",
 		"hdfs:/x", "HDFS://ns/x", `\\server\x`, "~", "~/x", "~hdfs/x", "$HOME/x", "-", "verify", "List", "restore"} {
-		if _, err := Open(t.Context(), name, hadoopconf.Options{}); !Refused(err) {
+		if _, err := Open(t.Context(), name, hadoopconf.Options{}); !filestore.Refused(err) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

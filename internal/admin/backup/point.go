@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/admin/editops"
 	"gojn/internal/core/storage"
 )
@@ -93,7 +94,7 @@ func (c *catalog) refuseLatest(why string) error {
 		last := slices.MaxFunc(spans, func(a, b Span) int { return cmp.Compare(a.Last, b.Last) }).Last
 		instead = fmt.Sprintf(": to restore without the later transactions, use --to %d", last)
 	}
-	return refusef("%s%s; %s", why, instead, c.describeRestorable())
+	return filestore.Refusef("%s%s; %s", why, instead, c.describeRestorable())
 }
 
 // txidAt returns the txid to restore for the given time, along with any warnings. It reads up to the first operation
@@ -115,21 +116,21 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 		case err != nil:
 			return 0, nil, err
 		case b.lastBefore < 0 && b.firstAfter > 0 && len(b.examples) == 0:
-			return 0, nil, refusef("%s is before the backup begins, or in a gap in the backup; %s; %s",
+			return 0, nil, filestore.Refusef("%s is before the backup begins, or in a gap in the backup; %s; %s",
 				text, c.describeRestorable(), nameDirAdvice)
 		case b.firstAfter == 0 && len(b.examples) == 0:
-			return 0, nil, refusef("the backup has no operation after %s, so it may be incomplete up to that time: "+
+			return 0, nil, filestore.Refusef("the backup has no operation after %s, so it may be incomplete up to that time: "+
 				"run another backup, or use --to %d, the backup's last txid", text, c.lastTxID())
 		case b.firstAfter == 0 || b.anyUndecodable || b.lastBefore < 0:
 			offer := c.describeRestorable()
 			if c.entriesToRestore(b.first-1) == nil {
 				offer += "; " + nameDirAdvice
 			}
-			return 0, nil, refusef("these operations have no timestamp, and may be before or after %s: %s; "+
+			return 0, nil, filestore.Refusef("these operations have no timestamp, and may be before or after %s: %s; "+
 				"specify the last txid to keep: %s; %s", text, b.describe(), b.describeChoices(), offer)
 		case !slices.ContainsFunc(run, func(e *entry) bool { return !e.isImage() && e.First <= b.lastBefore+1 }):
 			// The txid comes from an image, and the segment after that image is missing.
-			return 0, nil, refusef("the operations after txid %d are missing, and some may be earlier than %s; %s",
+			return 0, nil, filestore.Refusef("the operations after txid %d are missing, and some may be earlier than %s; %s",
 				b.lastBefore, text, c.describeRestorable())
 		case len(b.examples) > 0:
 			warning := fmt.Sprintf("These operations have no timestamp, and are left out: %s. "+
@@ -138,7 +139,7 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 		}
 		return b.lastBefore, nil, nil
 	}
-	return 0, nil, refusef("no entry of the backup can be read; %s", c.describeRestorable())
+	return 0, nil, filestore.Refusef("no entry of the backup can be read; %s", c.describeRestorable())
 }
 
 // A timeBoundary is the position of a point in time within the edit log.

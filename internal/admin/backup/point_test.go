@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
 )
@@ -24,7 +25,7 @@ func TestRestorePoints(t *testing.T) {
 		"1970-01-01T00:00:07Z":      19,
 		"1970-01-01T00:00:09Z":      refused,
 	} {
-		if p, err := w.plan(to); Refused(err) != (want == refused) || want != refused && (err != nil || p.TxID != want) {
+		if p, err := w.plan(to); filestore.Refused(err) != (want == refused) || want != refused && (err != nil || p.TxID != want) {
 			t.Errorf("--to %s: %+v, %v; want %d", to, p, err, want)
 		}
 	}
@@ -34,7 +35,7 @@ func TestRestorePoints(t *testing.T) {
 func (w *fixture) describePlan(to string) string {
 	w.Helper()
 	p, err := w.plan(to)
-	if Refused(err) {
+	if filestore.Refused(err) {
 		return "refused: " + err.Error()
 	}
 	nodetest.Must(w.T, err)

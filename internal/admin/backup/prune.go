@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 )
 
@@ -50,7 +51,7 @@ func (c *chain) checkStart() error {
 	}
 	var hash []byte
 	name := path.Join(c.start.name(), startFile)
-	err := c.read(path.Join(c.dir, name), func(r io.Reader) (err error) {
+	err := c.store.Read(path.Join(c.dir, name), func(r io.Reader) (err error) {
 		hash, err = io.ReadAll(io.LimitReader(r, 100))
 		return err
 	})
@@ -67,13 +68,13 @@ func (c *chain) checkStart() error {
 var errPruned = errors.New("a concurrent backup --keep has just removed this entry")
 
 // entryError annotates err, an error from reading a file of the given entry. Apparent corruption is turned into an
-// accessError if the chain can no longer be listed, or if the entry has just been pruned.
+// filestore.AccessError if the chain can no longer be listed, or if the entry has just been pruned.
 func (c *chain) entryError(number int, file string, err error) error {
-	if isDamage(err) && !errors.Is(err, context.Canceled) {
-		if names, failed := c.list(c.dir); failed != nil { // for example, the target was unmounted
-			err = accessError{failed}
+	if filestore.IsDamage(err) && !errors.Is(err, context.Canceled) {
+		if names, failed := c.store.List(c.dir); failed != nil { // for example, the target was unmounted
+			err = filestore.AccessError{failed}
 		} else if latestStart(names).number > max(number, c.start.number) {
-			err = accessError{errPruned}
+			err = filestore.AccessError{errPruned}
 		}
 	}
 	return fmt.Errorf("entry %d: %s: %w", number, file, err)
@@ -155,7 +156,7 @@ func (t *Target) plausibleNow(ctx context.Context, journal string, now time.Time
 		switch {
 		case ctx.Err() != nil:
 			return now, context.Cause(ctx)
-		case isDamage(err):
+		case filestore.IsDamage(err):
 		case err != nil:
 			return now, err
 		case !e.Latest.IsZero():
@@ -213,11 +214,11 @@ func (c *chain) removePruned(ctx context.Context) error {
 	}
 	// Calling mkdir on the existing start record syncs it, in case the process that wrote it was killed before syncing.
 	// Otherwise a power failure could lose the record but preserve the removals.
-	if err := c.mkdir(path.Join(c.dir, c.start.name())); err != nil {
+	if err := c.store.Mkdir(path.Join(c.dir, c.start.name())); err != nil {
 		return err
 	}
 	for _, name := range c.pruned {
-		if err := errors.Join(context.Cause(ctx), c.removeAll(path.Join(c.dir, name))); err != nil {
+		if err := errors.Join(context.Cause(ctx), c.store.RemoveAll(path.Join(c.dir, name))); err != nil {
 			return err
 		}
 	}

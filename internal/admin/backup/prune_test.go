@@ -56,7 +56,7 @@ func appendEntries(t *testing.T, target *Target, entries string) *Target {
 		}
 		e.Saved, head = onDay(saved), e
 		nodetest.Must(t, createDirWithParents(c.store, c.entryDir(e.Number), func(tmp string) error {
-			nodetest.Must(t, c.write(path.Join(tmp, e.fileName()+".zst"), func(w io.Writer) error {
+			nodetest.Must(t, c.store.Write(path.Join(tmp, e.fileName()+".zst"), func(w io.Writer) error {
 				return c.pack(t.Context(), e, w, func(w io.Writer) error { _, err := io.WriteString(w, word); return err })
 			}))
 			text, err := e.seal()
@@ -110,7 +110,7 @@ func TestPrune(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			target := appendEntries(t, memTarget(vfs.NewMem()), c.entries)
 			if c.lost != "" {
-				nodetest.Must(t, target.removeAll("/saved/ns1/"+c.lost))
+				nodetest.Must(t, target.store.RemoveAll("/saved/ns1/"+c.lost))
 			}
 			for range 2 {
 				_, err := prune(t, target, c.today)
@@ -119,7 +119,7 @@ func TestPrune(t *testing.T) {
 				if !strings.HasPrefix(fmt.Sprint(got.Spans, got.Problems), c.want) {
 					t.Errorf("%v %v, want %s", got.Spans, got.Problems, c.want)
 				}
-				if names, _ := target.list("/saved/ns1"); len(names) > got.Entries+1 {
+				if names, _ := target.store.List("/saved/ns1"); len(names) > got.Entries+1 {
 					t.Errorf("left: %v", names)
 				}
 			}
@@ -153,7 +153,7 @@ func TestPruneSurvivesFaults(t *testing.T) {
 				t.Fatalf("operation %d: %v %v", at, c.Spans, c.Problems)
 			}
 			_, err := prune(t, target, 50)
-			if names, _ := target.list("/saved/ns1"); err != nil || len(names) != 6 || names[0] != "0000000005" {
+			if names, _ := target.store.List("/saved/ns1"); err != nil || len(names) != 6 || names[0] != "0000000005" {
 				t.Fatalf("operation %d: %v, %v", at, err, names)
 			}
 		}
@@ -171,15 +171,15 @@ func TestMissingFirstEntries(t *testing.T) {
 	} {
 		target := appendEntries(t, memTarget(vfs.NewMem()), threeImages)
 		_, err := prune(t, target, 40)
-		nodetest.Must(t, errors.Join(err, target.removeAll("/saved/ns1/"+c.lost)))
+		nodetest.Must(t, errors.Join(err, target.store.RemoveAll("/saved/ns1/"+c.lost)))
 		if got := fmt.Sprint(verify(t, target).Problems); !strings.Contains(got, c.want) {
 			t.Errorf("without %s: %s", c.lost, got)
 		}
 	}
 	target := appendEntries(t, memTarget(vfs.NewMem()), threeImages)
-	nodetest.Must(t, createDirWithParents(target, "/saved/ns1/"+startRecord{3, 6}.name(), func(tmp string) error { return writeText(target, tmp, startFile, "other\n") }))
+	nodetest.Must(t, createDirWithParents(target.store, "/saved/ns1/"+startRecord{3, 6}.name(), func(tmp string) error { return writeText(target.store, tmp, startFile, "other\n") }))
 	_, err := prune(t, target, 40)
-	if names, _ := target.list("/saved/ns1"); err == nil || names[0] != "0000000001" || len(verify(t, target).Problems) == 0 {
+	if names, _ := target.store.List("/saved/ns1"); err == nil || names[0] != "0000000001" || len(verify(t, target).Problems) == 0 {
 		t.Errorf("%v; %v", err, names)
 	}
 }
@@ -260,7 +260,7 @@ func TestBackupFromEarlierVersion(t *testing.T) {
 	if pruned, err = w.Prune(t.Context(), "ns1", day, onDay(0)); err != nil || pruned.Entries != 3 || pruned.Image != 7 {
 		t.Errorf("%+v, %v", pruned, err)
 	}
-	nodetest.Must(t, w.removeAll(c.entryDir(c.numbers[len(c.numbers)-1]))) // no node has this segment
+	nodetest.Must(t, w.store.RemoveAll(c.entryDir(c.numbers[len(c.numbers)-1]))) // no node has this segment
 	w.setCluster(14, "___ ___ ___ .4. .5.").wantSave("ok")
 	wantContents(t, w.Target, "[7-15] []")
 	plan, err := w.plan("8")
@@ -277,7 +277,7 @@ func TestPruneWithoutNewStartRecord(t *testing.T) {
 		t.Errorf("%+v, %v", p, err)
 	}
 	_, err := prune(t, target, 39)
-	if names, _ := target.list("/saved/ns1"); err != nil || len(names) != 8 {
+	if names, _ := target.store.List("/saved/ns1"); err != nil || len(names) != 8 {
 		t.Errorf("%v, %v", names, err)
 	}
 }

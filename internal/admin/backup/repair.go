@@ -8,6 +8,7 @@ import (
 	"path"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 )
 
 // loadLatestEntries loads the entries needed to restore the latest transaction, and checks that their files are
@@ -51,7 +52,7 @@ func (s *saver) loadLatestEntries(ctx context.Context, t *Target) (err error) {
 			return segments[len(segments)-1].First > s.lastImage.Last+1
 		}
 	})
-	inaccessible := err != nil && !isDamage(err)
+	inaccessible := err != nil && !filestore.IsDamage(err)
 	if checkErr != nil || s.lastSegment == nil || inaccessible {
 		return cmp.Or(checkErr, err, errors.New("the backup contains no segment"))
 	}
@@ -80,7 +81,7 @@ func (s *saver) loadTail(ctx context.Context) (err error) {
 		return err
 	}
 	s.tail, err = s.chain.newestTail(s.lastSegment.Last)
-	if isDamage(err) {
+	if filestore.IsDamage(err) {
 		s.notef("the backup is corrupt: %v", err)
 		return nil
 	}
@@ -93,7 +94,7 @@ func (s *saver) loadTail(ctx context.Context) (err error) {
 // fileLooksIntact reports whether the data file of e appears to be intact. A file of the expected size is trusted. If
 // the size differs or was not recorded, fileLooksIntact reads the file and verifies its hash.
 func (s *saver) fileLooksIntact(ctx context.Context, e *entry) (bool, error) {
-	size, err := s.chain.size(s.dataFilePath(e))
+	size, err := s.chain.store.Size(s.dataFilePath(e))
 	verifiedSize, verified := s.verifiedSizes[e.hash]
 	sizeMatches := size == e.CompressedSize || (verified && size == verifiedSize)
 	if err == nil && size > 0 && sizeMatches {
@@ -101,7 +102,7 @@ func (s *saver) fileLooksIntact(ctx context.Context, e *entry) (bool, error) {
 	}
 	err = s.chain.unpack(ctx, e, io.Discard)
 	switch {
-	case ctx.Err() != nil || (err != nil && !isDamage(err)):
+	case ctx.Err() != nil || (err != nil && !filestore.IsDamage(err)):
 		return false, cmp.Or(context.Cause(ctx), err)
 	case err != nil:
 		s.notef("the backup is corrupt: %v", err)
@@ -155,10 +156,10 @@ func (s *saver) repairSegments(ctx context.Context) error {
 // rewrite replaces the damaged data file of e. This need not be atomic: after an interruption, the next backup finds
 // the file missing or truncated, and tries again.
 func (s *saver) rewrite(ctx context.Context, e *entry, content io.Reader) error {
-	if err := s.chain.removeAll(s.dataFilePath(e)); err != nil {
+	if err := s.chain.store.RemoveAll(s.dataFilePath(e)); err != nil {
 		return err
 	}
-	return s.chain.write(s.dataFilePath(e), func(w io.Writer) error {
+	return s.chain.store.Write(s.dataFilePath(e), func(w io.Writer) error {
 		return s.chain.pack(ctx, new(entry), w, fillFrom(content))
 	})
 }

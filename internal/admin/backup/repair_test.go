@@ -43,9 +43,9 @@ func TestSaveRepairsNeededFiles(t *testing.T) {
 				w.setCluster(3, ".1. .2.").wantSave("ok")
 				w.setCluster(3, log).wantSave("ok")
 				file := "/saved/ns1/" + tt.file
-				_, err := w.size(file)
+				_, err := w.store.Size(file)
 				nodetest.Must(t, err)
-				if nodetest.Must(t, w.removeAll(file)); cut {
+				if nodetest.Must(t, w.store.RemoveAll(file)); cut {
 					nodetest.Must(t, writeText(w.store, "/", file, "x"))
 				}
 				w.setCluster(tt.image, tt.log)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
@@ -50,7 +51,7 @@ func (t *Target) Plan(
 		return nil, err
 	}
 	if _, err := os.Lstat(dir); !isNotExist(err) {
-		return nil, cmp.Or(err, refusef("%s exists: specify a new directory", dir))
+		return nil, cmp.Or(err, filestore.Refusef("%s exists: specify a new directory", dir))
 	}
 	c, err := t.loadCatalogUntil(ctx, journal, true, nil)
 	if err != nil {
@@ -143,10 +144,10 @@ func (c *catalog) refuseTxID(txid storage.TxID, to Point) error {
 	case to.latest && len(spans) > 0:
 		return c.refuseLatest(fmt.Sprintf("the backup has no fsimage followed by complete edits up to its last txid, %d", txid))
 	case !damaged && len(spans) > 0 && !slices.ContainsFunc(spans, func(s Span) bool { return s.First <= txid }):
-		return refusef("txid %d is before the backup's first fsimage, and edits cannot be undone; %s; %s",
+		return filestore.Refusef("txid %d is before the backup's first fsimage, and edits cannot be undone; %s; %s",
 			txid, c.describeRestorable(), nameDirAdvice)
 	}
-	return refusef("the backup has no fsimage at or below txid %d followed by complete edits up to that txid; %s",
+	return filestore.Refusef("the backup has no fsimage at or below txid %d followed by complete edits up to that txid; %s",
 		txid, c.describeRestorable())
 }
 
@@ -154,7 +155,7 @@ func (c *catalog) refuseTxID(txid storage.TxID, to Point) error {
 // then well contain the restore point, and a later attempt or another user may succeed. Otherwise it returns err
 // unchanged.
 func (c *catalog) preferAccessError(err error) error {
-	if !Refused(err) || len(c.skipped) == 0 {
+	if !filestore.Refused(err) || len(c.skipped) == 0 {
 		return err
 	}
 	err = c.skipped[len(c.skipped)-1] // the last file skipped is the most likely to have been needed
@@ -219,12 +220,12 @@ func (p *Plan) Write(ctx context.Context, progress func(done, total int)) error 
 	return p.write(ctx, localStore{vfs.OS()}, progress)
 }
 
-func (p *Plan) write(ctx context.Context, out store, progress func(done, total int)) error {
+func (p *Plan) write(ctx context.Context, out filestore.Store, progress func(done, total int)) error {
 	defer progress(len(p.entries), len(p.entries))
 	return createDirWithParents(out, p.Dir, func(tmp string) error {
 		current := path.Join(tmp, "current")
 		image := p.entries[0]
-		if err := out.mkdirAll(current); err != nil {
+		if err := out.MkdirAll(current); err != nil {
 			return err
 		}
 		for i, e := range p.entries {
@@ -238,7 +239,7 @@ func (p *Plan) write(ctx context.Context, out store, progress func(done, total i
 				name = part.Segment().Name
 				fill = func(w io.Writer) error { return p.writeSegmentPart(ctx, e, part, w) }
 			}
-			if err := out.write(path.Join(current, name), fill); err != nil {
+			if err := out.Write(path.Join(current, name), fill); err != nil {
 				return err
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 )
@@ -113,7 +114,7 @@ func (s *saver) problemf(format string, args ...any) {
 }
 
 func (s *saver) run(ctx context.Context, t *Target, progress func(done, total int)) error {
-	if err := s.loadLatestEntries(ctx, t); isDamage(err) {
+	if err := s.loadLatestEntries(ctx, t); filestore.IsDamage(err) {
 		return fmt.Errorf("cannot read the backup's newest entries: %w; if the backup is corrupt, continue with a new target", err)
 	} else if err != nil {
 		return err
@@ -255,7 +256,7 @@ func (s *saver) pollAndCheckHistory(ctx context.Context) error {
 	if writerEpoch() == before {
 		return nil
 	}
-	if _, err := s.sameHistory(ctx); Refused(err) {
+	if _, err := s.sameHistory(ctx); filestore.Refused(err) {
 		return err
 	}
 	return nil
@@ -349,10 +350,10 @@ func (s *saver) pollNameNodes(ctx context.Context, t *Target) error {
 		s.identity = cmp.Or(s.identity, n.identity)
 		switch {
 		case n.identity.BlockPoolID != s.identity.BlockPoolID || n.identity.Namespace != s.identity.Namespace:
-			return refusef("NameNode %s has a different namespace: the backup expects %v with block pool %s; %s",
+			return filestore.Refusef("NameNode %s has a different namespace: the backup expects %v with block pool %s; %s",
 				n.ID, s.identity.Namespace, s.identity.BlockPoolID, newTargetAdvice)
 		case n.identity.CTime != s.identity.CTime:
-			return refusef("NameNode %s has cTime %d, not %d: the cluster was upgraded or rolled back; %s",
+			return filestore.Refusef("NameNode %s has cTime %d, not %d: the cluster was upgraded or rolled back; %s",
 				n.ID, n.identity.CTime, s.identity.CTime, newTargetAdvice)
 		}
 		s.nameNodes = append(s.nameNodes, n)

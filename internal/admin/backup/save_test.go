@@ -110,7 +110,7 @@ func TestAfterAFirstSaveWithoutARoll(t *testing.T) {
 		"a checkpoint": {func(w *fixture) { w.setCluster(3, ".1. .+") }, "ok", "[0-4]"},
 		"purged":       {func(w *fixture) { w.setCluster(4, "____ .2. .+") }, "gap: txids 3-4", "[0-2 4-8]"},
 		"the fsimage is gone": {func(w *fixture) {
-			nodetest.Must(w.T, w.removeAll("/saved/ns1/0000000001/fsimage_0000000000000000000.zst"))
+			nodetest.Must(w.T, w.store.RemoveAll("/saved/ns1/0000000001/fsimage_0000000000000000000.zst"))
 			w.wantSave("ok")
 			w.setCluster(0, ".12+")
 		}, "ok", "[0-3]"},

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 )
@@ -61,7 +62,7 @@ func (s *saver) beginWithImage(ctx context.Context) error {
 	if slices.ContainsFunc(dirs, hasOlderImage) {
 		return nil
 	}
-	if err := s.chain.mkdirAll(s.chain.dir); err != nil {
+	if err := s.chain.store.MkdirAll(s.chain.dir); err != nil {
 		return err
 	}
 	s.lastSegment = &entry{Range: storage.Range{First: txid, Last: txid}, ContiguousFrom: txid + 1}
@@ -129,7 +130,7 @@ func (s *saver) startNextImage(ctx context.Context, continues bool) error {
 
 // startTransfer starts copying an image to the target in the background, from the first of sources that can be read.
 func (s *saver) startTransfer(ctx context.Context, older bool, sources ...imageSource) error {
-	names, err := s.chain.list(s.chain.dir)
+	names, err := s.chain.store.List(s.chain.dir)
 	if err != nil {
 		return err
 	}
@@ -160,7 +161,7 @@ func (s *saver) startTransfer(ctx context.Context, older bool, sources ...imageS
 	transfer.cleanUp = func() {
 		cancel()
 		<-transfer.done
-		_ = dest.removeAll(transfer.dir) // on failure, the next transfer removes the directory
+		_ = dest.store.RemoveAll(transfer.dir) // on failure, the next transfer removes the directory
 		release()
 	}
 	s.transfer = transfer
@@ -179,9 +180,9 @@ func (t *imageTransfer) run(ctx context.Context, c *chain, template entry, sourc
 		file := path.Join(t.dir, e.fileName()+".zst")
 		digest := md5.New()
 		var fetchErr error
-		err := c.mkdir(t.dir)
+		err := c.store.Mkdir(t.dir)
 		if err == nil {
-			err = c.write(file, func(w io.Writer) error {
+			err = c.store.Write(file, func(w io.Writer) error {
 				return c.pack(ctx, &e, w, func(w io.Writer) error {
 					fetchErr = from.fetch(ctx, io.MultiWriter(w, digest))
 					return fetchErr
@@ -197,7 +198,7 @@ func (t *imageTransfer) run(ctx context.Context, c *chain, template entry, sourc
 		if fetchErr == nil {
 			return // the target failed, so another source would not help
 		}
-		if err := c.removeAll(file); err != nil {
+		if err := c.store.RemoveAll(file); err != nil {
 			return
 		}
 	}
@@ -228,11 +229,11 @@ func (s *saver) finishTransfer(ctx context.Context, transfer *imageTransfer) err
 	e.PreviousHash = head.hash
 	err := s.chain.writeEntry(ctx, transfer.dir, e)
 	if err == nil {
-		err = s.chain.renameDir(transfer.dir, s.chain.entryDir(e.Number))
+		err = s.chain.store.RenameDir(transfer.dir, s.chain.entryDir(e.Number))
 	}
 	if err != nil {
 		if other, _ := s.chain.readEntry(e.Number); other != nil && other.hash != e.hash {
-			return refusef("another backup has just written entry %d of %s: run only one backup per target",
+			return filestore.Refusef("another backup has just written entry %d of %s: run only one backup per target",
 				e.Number, s.chain.dir)
 		}
 		return fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err)

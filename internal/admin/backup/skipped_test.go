@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -55,7 +56,7 @@ func TestRestoreSkipsWhatCannotBeRead(t *testing.T) {
 			w.Target = memTarget(deniedFS{w.mem, regexp.MustCompile(c.names), errno, &tries})
 			p, err := w.plan(c.to)
 			if hint, fails := strings.CutPrefix(c.want, "fails"); fails {
-				if err == nil || Refused(err) || isDamage(err) || !strings.HasSuffix(err.Error(), hint) {
+				if err == nil || filestore.Refused(err) || filestore.IsDamage(err) || !strings.HasSuffix(err.Error(), hint) {
 					t.Errorf("%v: %v", c, err)
 				}
 				continue
@@ -96,7 +97,7 @@ func TestRestoreGivesUpOnUnreachableTarget(t *testing.T) {
 	w.setCluster(0, strings.Repeat(".1. ", 2*maxTargetErrors)).wantSave("ok")
 	tries := 0
 	w.Target = memTarget(deniedFS{w.mem, regexp.MustCompile(""), syscall.ETIMEDOUT, &tries})
-	if _, err := w.plan("latest"); err == nil || isDamage(err) || tries != maxTargetErrors+1 {
+	if _, err := w.plan("latest"); err == nil || filestore.IsDamage(err) || tries != maxTargetErrors+1 {
 		t.Errorf("%v after %d tries", err, tries)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 )
 
@@ -31,7 +32,7 @@ func (c *chain) tailDir(last storage.TxID) string { return fmt.Sprintf("%s/%019d
 // listTails lists the tail directories. It returns the last txid of the newest complete tail, or 0 if there is none,
 // and a map from every directory name, including temporary ones, to its last txid.
 func (c *chain) listTails() (newest storage.TxID, all map[string]storage.TxID, err error) {
-	names, err := c.list(c.tailsDir())
+	names, err := c.store.List(c.tailsDir())
 	if err != nil && !isNotExist(err) {
 		return 0, nil, err
 	}
@@ -61,7 +62,7 @@ func (c *chain) newestTail(beyond storage.TxID) (e *entry, err error) {
 		}
 		e = new(entry)
 		tried = last
-		err = c.read(path.Join(c.tailDir(last), entryFile), e.decode)
+		err = c.store.Read(path.Join(c.tailDir(last), entryFile), e.decode)
 		if err == nil && (!e.isTail() || e.isImage() || e.Last != last) {
 			err = errors.New("the file is misplaced: it describes a different segment or an fsimage")
 		}
@@ -110,7 +111,7 @@ func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
 		if !from.isTail() {
 			dir = c.entryDir(from.Number)
 		}
-		err := c.read(path.Join(dir, from.fileName()+".zst"), func(r io.Reader) error {
+		err := c.store.Read(path.Join(dir, from.fileName()+".zst"), func(r io.Reader) error {
 			began = true
 			decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
 			if err != nil {
@@ -132,7 +133,7 @@ func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
 				from = replacement
 				continue
 			}
-			if findErr != nil && !isDamage(findErr) {
+			if findErr != nil && !filestore.IsDamage(findErr) {
 				err = findErr
 			}
 		}
@@ -146,7 +147,7 @@ func (c *chain) findTailReplacement(tail *entry) (*entry, error) {
 		return nil, nil
 	}
 	longer, err := c.newestTail(tail.Last)
-	if err != nil && !isDamage(err) {
+	if err != nil && !filestore.IsDamage(err) {
 		return nil, err
 	}
 	if longer != nil && longer.First == tail.First {
@@ -176,11 +177,11 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 	e.Identity = segment.Identity
 	e.ContiguousFrom = segment.ContiguousFrom
 	e.PreviousHash = segment.hash
-	err := c.mkdir(c.tailsDir())
+	err := c.store.Mkdir(c.tailsDir())
 	if err == nil {
 		err = createDirAtomically(c.store, c.tailDir(e.Last), func(tmp string) error {
 			compress := func(w io.Writer) error { return c.pack(ctx, e, w, fill) }
-			if err := c.write(path.Join(tmp, e.fileName()+".zst"), compress); err != nil {
+			if err := c.store.Write(path.Join(tmp, e.fileName()+".zst"), compress); err != nil {
 				return err
 			}
 			return c.writeEntry(ctx, tmp, e)
@@ -188,7 +189,7 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 	}
 	if err != nil {
 		if other, _ := c.newestTail(e.Last - 1); other != nil && other.hash != e.hash && other.First >= e.First {
-			return refusef("another backup has just written the in-progress segment to %s: run only one backup per target", c.dir)
+			return filestore.Refusef("another backup has just written the in-progress segment to %s: run only one backup per target", c.dir)
 		}
 		return fmt.Errorf("cannot save the in-progress segment: %w", err)
 	}
@@ -212,10 +213,10 @@ func (c *chain) removeOldTails(saved *entry) error {
 func (c *chain) discard(dir string) error {
 	name, _, _ := strings.Cut(path.Base(dir), partialMarker)
 	aside := path.Join(path.Dir(dir), name+partialMarker+rand.Text()[:8])
-	if err := c.renameDir(dir, aside); isNotExist(err) {
+	if err := c.store.RenameDir(dir, aside); isNotExist(err) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	return c.removeAll(aside)
+	return c.store.RemoveAll(aside)
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/internal/testing/nodetest"
@@ -21,7 +22,7 @@ import (
 
 func (w *fixture) wantTails(want string) {
 	w.Helper()
-	names, _ := w.list("/saved/ns1/tail")
+	names, _ := w.store.List("/saved/ns1/tail")
 	for i := range names {
 		names[i] = strings.TrimLeft(names[i], "0")
 	}
@@ -119,7 +120,7 @@ func TestTailIsReplacedDuringARestore(t *testing.T) {
 		w.setCluster(0, later).wantSave("ok")
 		out := localStore{vfs.NewMem()}
 		nodetest.Must(t, p.write(t.Context(), out, noProgress))
-		nodetest.Must(t, out.read(p.Dir+"/current/"+txids(4, 6).Segment().Name, func(r io.Reader) error {
+		nodetest.Must(t, out.Read(p.Dir+"/current/"+txids(4, 6).Segment().Name, func(r io.Reader) error {
 			got, err := io.ReadAll(r)
 			if !bytes.Equal(got, encodeSegment(4, ".23")) {
 				t.Errorf("%s: other bytes", later)
@@ -197,11 +198,11 @@ func TestMisplacedTail(t *testing.T) {
 	c := mustOpenChain(t, appendEntries(t, memTarget(vfs.NewMem()), "1-3@0"))
 	_, err := addTailTo(t, c, "ab")
 	nodetest.Must(t, err)
-	if _, err := addTailTo(t, c, "cd"); !Refused(err) {
+	if _, err := addTailTo(t, c, "cd"); !filestore.Refused(err) {
 		t.Errorf("a second backup: %v", err)
 	}
 	for _, move := range [][2]string{{c.tailDir(5), c.tailDir(2)}, {c.entryDir(1), c.tailDir(3)}} {
-		nodetest.Must(t, c.renameDir(move[0], move[1]))
+		nodetest.Must(t, c.store.RenameDir(move[0], move[1]))
 		if _, err := c.newestTail(0); !strings.Contains(fmt.Sprint(err), "the file is misplaced") {
 			t.Errorf("%v: %v", move, err)
 		}
@@ -232,7 +233,7 @@ func TestUnpackTailFails(t *testing.T) {
 	nodetest.Must(t, err)
 	other := *e
 	other.SHA256 = "other"
-	if err := c.unpack(t.Context(), &other, io.Discard); !isDamage(err) {
+	if err := c.unpack(t.Context(), &other, io.Discard); !filestore.IsDamage(err) {
 		t.Errorf("other bytes: %v", err)
 	}
 	_, err = addTailTo(t, c, "abc")
@@ -243,7 +244,7 @@ func TestUnpackTailFails(t *testing.T) {
 		t.Errorf("a file that cannot be opened: %v", err)
 	}
 	*failing = false
-	nodetest.Must(t, c.removeAll(c.tailsDir()))
+	nodetest.Must(t, c.store.RemoveAll(c.tailsDir()))
 	if err := c.unpack(t.Context(), e, io.Discard); !isNotExist(err) {
 		t.Errorf("no file: %v", err)
 	}

@@ -9,7 +9,9 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/hdfstest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -80,7 +82,7 @@ func TestReadErrorIsNotCorruption(t *testing.T) {
 			for at, reads := 1, 1; at <= reads+1; at++ {
 				reads = 0
 				w.Target = memTarget(failingFS{w.mem, func() bool { reads++; return reads == at || lasting && reads > at }})
-				if problems, err := command(); len(problems) > 0 || isDamage(err) {
+				if problems, err := command(); len(problems) > 0 || filestore.IsDamage(err) {
 					t.Errorf("%s, read %d: %q, %v", name, at, problems, err)
 				}
 			}
@@ -114,8 +116,8 @@ func TestFirstEntryIsReadBack(t *testing.T) {
 func TestJournalDirSuggestsParent(t *testing.T) {
 	w := newFixture(t).setCluster(0, ".1. .2+")
 	w.wantSave("ok")
-	nodetest.Must(t, w.mkdirAll("/unrelated/0000000001"))
-	hdfs := "hdfs://" + fakeHDFS(t, nil)
+	nodetest.Must(t, w.store.MkdirAll("/unrelated/0000000001"))
+	hdfs := "hdfs://" + hdfstest.NameNode(t, nil)
 	conf := hadoopconf.Options{ConfDir: nodetest.ConfDir(t, map[string]string{"fs.viewfs.mounttable.all.link./a": hdfs + "/saved"})}
 	const advice = "specify the parent directory, "
 	for _, c := range []struct{ name, journal, want string }{

@@ -1,4 +1,4 @@
-package backup
+package hdfsstore
 
 import (
 	"cmp"
@@ -21,14 +21,15 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/base/shell"
 )
 
-// An hdfsStore is a store in HDFS. It considers a file durable once the file is closed and the NameNode knows its
+// A Store is a store in HDFS. It considers a file durable once the file is closed and the NameNode knows its
 // replicas.
-type hdfsStore struct {
+type Store struct {
 	ctx context.Context
-	hdfsConfig
+	Config
 	initialDelay time.Duration  // delay before the first retry; it doubles with each further retry
 	failFast     atomic.Bool    // set once an operation gives up; later ones, perhaps thousands, retry only once
 	backoffs     []atomic.Int32 // nameNodeClient.backoffs for each of nameNodes
@@ -36,7 +37,7 @@ type hdfsStore struct {
 	connCtx context.Context // canceled to close all connections
 	cancel  func()
 	mu      sync.Mutex
-	current *hdfsSession
+	current *session
 }
 
 // An operation is retried for about 13 seconds. While a standby may still become active, it is retried for about three
@@ -46,17 +47,16 @@ const (
 	failoverTries = maxBackoffs + 1
 )
 
-var errChecksums = errors.New("each replica has an invalid checksum")
-
-func newHDFSStore(ctx context.Context, p hdfsConfig) *hdfsStore {
+// New returns a store that connects when it is first used.
+func New(ctx context.Context, p Config) *Store {
 	connCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	// Keep the connections open briefly after ctx is canceled, so that partly written files can be removed.
 	release := context.AfterFunc(ctx, func() { time.AfterFunc(500*time.Millisecond, cancel) })
-	return &hdfsStore{
+	return &Store{
 		ctx:          ctx,
-		hdfsConfig:   p,
+		Config:       p,
 		initialDelay: 100 * time.Millisecond,
-		backoffs:     make([]atomic.Int32, len(p.nameNodes)),
+		backoffs:     make([]atomic.Int32, len(p.NameNodes)),
 		connCtx:      connCtx,
 		cancel: func() {
 			release()
@@ -64,6 +64,9 @@ func newHDFSStore(ctx context.Context, p hdfsConfig) *hdfsStore {
 		},
 	}
 }
+
+// Connect makes sure that the active NameNode accepts the user.
+func (s *Store) Connect() error { return s.withRetry(func(*session) error { return nil }) }
 
 // isTransient reports whether err is worth retrying, as opposed to a refusal or a definitive response from a working
 // NameNode.
@@ -78,11 +81,11 @@ func isTransient(err error) bool {
 			return false
 		}
 	}
-	return err != nil && !Refused(err)
+	return err != nil && !filestore.Refused(err)
 }
 
 // withRetry calls op, and after a transient error retries it in a new session, up to a limited number of times.
-func (s *hdfsStore) withRetry(op func(*hdfsSession) error) error {
+func (s *Store) withRetry(op func(*session) error) error {
 	for try := 1; ; try++ {
 		c, err := s.currentSession()
 		if err == nil {
@@ -114,14 +117,14 @@ func (s *hdfsStore) withRetry(op func(*hdfsSession) error) error {
 			err = fmt.Errorf("%w: %s", err, firstLine(remote.Message()))
 		case errors.Is(err, fs.ErrPermission):
 			err = fmt.Errorf("%w: if another user has written to the target, run as the superuser: hdfs dfs -chown -R USER %s",
-				err, shell.Quote(s.root))
+				err, shell.Quote(s.Root))
 		case c != nil && err.Error() == "invalid checksum" && !c.dataNodeFailed.Load():
-			err = errChecksums
+			err = filestore.ErrChecksums
 		case weakProtectionPattern.MatchString(err.Error()):
 			err = fmt.Errorf("%w; the target cluster offers weaker SASL protection than the site files require: "+
 				"if that cluster has its own site files, specify their directory with --target-config", err)
 		}
-		return wrapAccessError(err)
+		return filestore.WrapAccessError(err)
 	}
 }
 
@@ -135,12 +138,12 @@ func firstLine(message string) string {
 	return fmt.Sprintf("%.300s", line)
 }
 
-func (s *hdfsSession) runRecovering(op func(*hdfsSession) error) (err error) {
+func (s *session) runRecovering(op func(*session) error) (err error) {
 	defer recoverAsError(&err)
 	return op(s)
 }
 
-func (s *hdfsStore) currentSession() (*hdfsSession, error) {
+func (s *Store) currentSession() (*session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current == nil {
@@ -153,7 +156,7 @@ func (s *hdfsStore) currentSession() (*hdfsSession, error) {
 	return s.current, nil
 }
 
-func (s *hdfsStore) discardSession(c *hdfsSession) {
+func (s *Store) discardSession(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current == c {
@@ -162,7 +165,7 @@ func (s *hdfsStore) discardSession(c *hdfsSession) {
 	}
 }
 
-func (s *hdfsStore) close() error {
+func (s *Store) Close() error {
 	s.cancel()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -173,8 +176,8 @@ func (s *hdfsStore) close() error {
 	return nil
 }
 
-func (s *hdfsStore) list(dir string) (names []string, err error) {
-	err = s.withRetry(func(c *hdfsSession) error {
+func (s *Store) List(dir string) (names []string, err error) {
+	err = s.withRetry(func(c *session) error {
 		entries, err := c.ReadDir(dir)
 		names = nil
 		for _, e := range entries {
@@ -187,8 +190,8 @@ func (s *hdfsStore) list(dir string) (names []string, err error) {
 	return names, err
 }
 
-func (s *hdfsStore) size(name string) (size int64, err error) {
-	err = s.withRetry(func(c *hdfsSession) error {
+func (s *Store) Size(name string) (size int64, err error) {
+	err = s.withRetry(func(c *session) error {
 		info, err := c.Stat(name)
 		if err == nil {
 			size = info.Size()
@@ -198,27 +201,27 @@ func (s *hdfsStore) size(name string) (size int64, err error) {
 	return size, err
 }
 
-func (s *hdfsStore) read(name string, use func(io.Reader) error) error {
-	r := &hdfsReader{store: s, name: name}
+func (s *Store) Read(name string, use func(io.Reader) error) error {
+	r := &reader{store: s, name: name}
 	defer r.reset()
 	if err := s.withRetry(r.open); err != nil {
 		return err
 	}
-	return consumeReader(r, use)
+	return filestore.ConsumeReader(r, use)
 }
 
-// An hdfsReader reads a file in HDFS. After a transient failure it reopens the file and resumes at the same offset.
-type hdfsReader struct {
-	store   *hdfsStore
+// A reader reads a file in HDFS. After a transient failure it reopens the file and resumes at the same offset.
+type reader struct {
+	store   *Store
 	name    string
 	offset  int64
-	session *hdfsSession
+	session *session
 	file    *hdfs.FileReader
 	cipher  cipher.Stream // nil unless the file is in an encryption zone
 }
 
-func (r *hdfsReader) Read(p []byte) (n int, err error) {
-	err = r.store.withRetry(func(c *hdfsSession) error {
+func (r *reader) Read(p []byte) (n int, err error) {
+	err = r.store.withRetry(func(c *session) error {
 		err := r.open(c)
 		if err != nil {
 			return err
@@ -239,7 +242,7 @@ func (r *hdfsReader) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-func (r *hdfsReader) open(c *hdfsSession) error {
+func (r *reader) open(c *session) error {
 	if r.session == c {
 		return nil
 	}
@@ -262,7 +265,7 @@ func (r *hdfsReader) open(c *hdfsSession) error {
 	return nil
 }
 
-func (r *hdfsReader) reset() {
+func (r *reader) reset() {
 	if r.file != nil {
 		_ = r.file.Close()
 	}
@@ -273,7 +276,7 @@ func (r *hdfsReader) reset() {
 // chownToTargetOwner gives the named file to the owner of the target directory, unless that directory is sticky. The
 // chown fails for anyone but a superuser, so errors are ignored unless they are transient. See ownerPreservingFS for
 // the purpose.
-func (s *hdfsSession) chownToTargetOwner(name string) error {
+func (s *session) chownToTargetOwner(name string) error {
 	sticky := s.owner.GetPermission().GetPerm()&syscall.S_ISVTX != 0
 	if s.owner.GetOwner() == s.User() || sticky {
 		return nil
@@ -284,28 +287,28 @@ func (s *hdfsSession) chownToTargetOwner(name string) error {
 	return nil
 }
 
-func (s *hdfsStore) mkdir(dir string) error {
-	return s.withRetry(func(c *hdfsSession) error {
-		if err := c.Mkdir(dir, dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
+func (s *Store) Mkdir(dir string) error {
+	return s.withRetry(func(c *session) error {
+		if err := c.Mkdir(dir, filestore.DirMode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
 		return c.chownToTargetOwner(dir)
 	})
 }
 
-func (s *hdfsStore) mkdirAll(dir string) error {
-	if _, err := s.size(dir); !isNotExist(err) || dir == "/" {
+func (s *Store) MkdirAll(dir string) error {
+	if _, err := s.Size(dir); !errors.Is(err, fs.ErrNotExist) || dir == "/" {
 		return err
 	}
-	if err := s.mkdirAll(path.Dir(dir)); err != nil {
+	if err := s.MkdirAll(path.Dir(dir)); err != nil {
 		return err
 	}
-	return s.mkdir(dir)
+	return s.Mkdir(dir)
 }
 
-// write spools the content to a local file and then uploads it, because a failed upload must restart from the
+// Write spools the content to a local file and then uploads it, because a failed upload must restart from the
 // beginning.
-func (s *hdfsStore) write(name string, fill func(io.Writer) error) error {
+func (s *Store) Write(name string, fill func(io.Writer) error) error {
 	spool, err := admin.TempFile()
 	if err != nil {
 		return err
@@ -315,7 +318,7 @@ func (s *hdfsStore) write(name string, fill func(io.Writer) error) error {
 		return err
 	}
 	isRetry := false
-	return s.withRetry(func(c *hdfsSession) error {
+	return s.withRetry(func(c *session) error {
 		if isRetry {
 			if err := c.RemoveAll(name); err != nil {
 				return err
@@ -326,12 +329,12 @@ func (s *hdfsStore) write(name string, fill func(io.Writer) error) error {
 	})
 }
 
-func (s *hdfsStore) upload(c *hdfsSession, name string, content io.Reader) (err error) {
+func (s *Store) upload(c *session, name string, content io.Reader) (err error) {
 	defaults, err := c.ServerDefaults()
 	if err != nil {
 		return err
 	}
-	f, err := c.CreateFile(name, defaults.Replication, defaults.BlockSize, fileMode)
+	f, err := c.CreateFile(name, defaults.Replication, defaults.BlockSize, filestore.FileMode)
 	if err != nil {
 		return err
 	}
@@ -364,19 +367,19 @@ func (s *hdfsStore) upload(c *hdfsSession, name string, content io.Reader) (err 
 	return err
 }
 
-// renameDir renames a directory. The response to a successful rename can be lost, so before a retry renameDir checks
+// RenameDir renames a directory. The response to a successful rename can be lost, so before a retry renameDir checks
 // whether the destination already has the source's file ID. Hadoop's client relies on the NameNode's retry cache
 // instead.
-func (s *hdfsStore) renameDir(from, to string) error {
+func (s *Store) RenameDir(from, to string) error {
 	var id uint64
-	return s.withRetry(func(c *hdfsSession) (err error) {
+	return s.withRetry(func(c *session) (err error) {
 		if id == 0 {
 			if id, err = c.fileID(from); err != nil {
 				return err
 			}
 		} else {
 			destID, err := c.fileID(to)
-			if err != nil && !isNotExist(err) {
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 			if destID == id {
@@ -387,7 +390,7 @@ func (s *hdfsStore) renameDir(from, to string) error {
 	})
 }
 
-func (s *hdfsSession) fileID(name string) (uint64, error) {
+func (s *session) fileID(name string) (uint64, error) {
 	info, err := s.Stat(name)
 	if err != nil {
 		return 0, err
@@ -396,6 +399,6 @@ func (s *hdfsSession) fileID(name string) (uint64, error) {
 	return status.GetFileId(), nil
 }
 
-func (s *hdfsStore) removeAll(dir string) error {
-	return s.withRetry(func(c *hdfsSession) error { return c.RemoveAll(dir) })
+func (s *Store) RemoveAll(dir string) error {
+	return s.withRetry(func(c *session) error { return c.RemoveAll(dir) })
 }

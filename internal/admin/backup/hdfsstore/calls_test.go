@@ -1,4 +1,4 @@
-package backup
+package hdfsstore
 
 import (
 	"errors"
@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
+	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/hdfstest"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -27,13 +29,13 @@ func TestHDFSWaitsForABusyNameNode(t *testing.T) {
 		errorHeader("FATAL", "org.apache.hadoop.ipc.StandbyException", "Server too busy - disconnect and failover"),
 	} {
 		var calls atomic.Int32
-		s := newTestStore(t.Context(), t, scriptedHDFS(t, func(string, []byte) string {
+		s := newTestStore(t.Context(), t, hdfstest.ScriptedNameNode(t, func(string, []byte) string {
 			if calls.Add(1)%4 != 0 {
 				return busy
 			}
 			return ""
-		}, fakeDataNode(t, -1, -1)))
-		if err := errors.Join(readAndCompare(s), s.renameDir("/saved/a", "/saved/b"), s.removeAll("/saved/b")); err != nil {
+		}, hdfstest.DataNode(t, -1, -1)))
+		if err := errors.Join(readAndCompare(s), s.RenameDir("/saved/a", "/saved/b"), s.RemoveAll("/saved/b")); err != nil {
 			t.Errorf("%s: %v", busy, err)
 		}
 	}
@@ -48,8 +50,8 @@ func TestHDFSGivesUp(t *testing.T) {
 		{errorHeader("FATAL", "org.apache.hadoop.security.authorize.AuthorizationException", "not you"), "access is denied: not you", 1},
 	} {
 		var calls atomic.Int32
-		err := readAndCompare(newTestStore(t.Context(), t, scriptedHDFS(t, func(string, []byte) string { calls.Add(1); return c.answer })))
-		if err == nil || isDamage(err) || !strings.HasSuffix(err.Error(), c.want) || strings.Count(err.Error(), "denied") != strings.Count(c.want, "denied") ||
+		err := readAndCompare(newTestStore(t.Context(), t, hdfstest.ScriptedNameNode(t, func(string, []byte) string { calls.Add(1); return c.answer })))
+		if err == nil || filestore.IsDamage(err) || !strings.HasSuffix(err.Error(), c.want) || strings.Count(err.Error(), "denied") != strings.Count(c.want, "denied") ||
 			calls.Load() != c.calls {
 			t.Errorf("%v after %d calls; want %v", err, calls.Load(), c)
 		}
@@ -58,13 +60,13 @@ func TestHDFSGivesUp(t *testing.T) {
 
 func TestHDFSIsReadInSafeMode(t *testing.T) {
 	var renewals atomic.Int32
-	err := readAndCompare(newTestStore(t.Context(), t, scriptedHDFS(t, func(method string, _ []byte) string {
+	err := readAndCompare(newTestStore(t.Context(), t, hdfstest.ScriptedNameNode(t, func(method string, _ []byte) string {
 		if method != "renewLease" {
 			return ""
 		}
 		renewals.Add(1)
 		return errorHeader("ERROR", retriable, "org.apache.hadoop.hdfs.server.namenode.SafeModeException: Cannot renew lease")
-	}, fakeDataNode(t, -1, -1))))
+	}, hdfstest.DataNode(t, -1, -1))))
 	if err != nil || renewals.Load() != 1 {
 		t.Errorf("%v after %d renewals", err, renewals.Load())
 	}
@@ -84,7 +86,7 @@ func TestShouldBackOff(t *testing.T) {
 func TestHDFSRenameSurvivesLostResponse(t *testing.T) {
 	for _, carriedOut := range []bool{true, false} {
 		var renames atomic.Int32
-		s := newTestStore(t.Context(), t, scriptedHDFS(t, func(method string, request []byte) string {
+		s := newTestStore(t.Context(), t, hdfstest.ScriptedNameNode(t, func(method string, request []byte) string {
 			gone := errorHeader("ERROR", "java.io.FileNotFoundException", "no such file")
 			switch {
 			case method == "rename2" && renames.Add(1) == 1:
@@ -94,7 +96,7 @@ func TestHDFSRenameSurvivesLostResponse(t *testing.T) {
 			}
 			return ""
 		}))
-		nodetest.Must(t, s.renameDir("/saved/a", "/saved/b"))
+		nodetest.Must(t, s.RenameDir("/saved/a", "/saved/b"))
 		if (renames.Load() == 1) != carriedOut {
 			t.Errorf("carried out: %t; %d renames", carriedOut, renames.Load())
 		}
@@ -105,14 +107,14 @@ func TestHDFSRenameSurvivesLostResponse(t *testing.T) {
 func TestHDFSWaitsForAFailover(t *testing.T) {
 	for standbyFor, succeeds := range map[int32]bool{hdfsTries + 2: true, 1000: false} {
 		var calls atomic.Int32
-		s := newTestStore(t.Context(), t, scriptedHDFS(t, func(string, []byte) string {
+		s := newTestStore(t.Context(), t, hdfstest.ScriptedNameNode(t, func(string, []byte) string {
 			if calls.Add(1) <= standbyFor {
 				return errorHeader("ERROR", "org.apache.hadoop.ipc.StandbyException", "Operation category WRITE is not supported in state standby")
 			}
 			return ""
 		}))
 		s.initialDelay = time.Microsecond
-		if err := s.renameDir("/saved/a", "/saved/b"); (err == nil) != succeeds {
+		if err := s.RenameDir("/saved/a", "/saved/b"); (err == nil) != succeeds {
 			t.Errorf("a standby for %d calls: %v", standbyFor, err)
 		}
 	}

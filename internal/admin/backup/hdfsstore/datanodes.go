@@ -1,4 +1,4 @@
-package backup
+package hdfsstore
 
 import (
 	"bufio"
@@ -52,7 +52,7 @@ type dataNode struct {
 }
 
 // addBlock requests a new block and records its pipeline. It avoids the excluded DataNodes, unless there are no others.
-func (s *hdfsSession) addBlock(request []byte) ([]byte, error) {
+func (s *session) addBlock(request []byte) ([]byte, error) {
 	withExclusions := excludedDataNodes.appendTo(slices.Clone(request))
 	response, err := s.call("addBlock", withExclusions)
 	if err != nil && len(withExclusions) > len(request) && strings.Contains(err.Error(), "excluded in this operation") {
@@ -130,7 +130,7 @@ func (x *exclusions) appendTo(request []byte) []byte {
 	return request
 }
 
-func (s *hdfsSession) dialDataNode(address string) (net.Conn, error) {
+func (s *session) dialDataNode(address string) (net.Conn, error) {
 	conn, err := dialer.DialContext(s.ctx, "tcp", address)
 	if err != nil {
 		s.dataNodeFailed.Store(true)
@@ -144,7 +144,7 @@ func (s *hdfsSession) dialDataNode(address string) (net.Conn, error) {
 // followed by another. It also inspects incoming SASL messages before the HDFS library reads them.
 type dataNodeConn struct {
 	net.Conn
-	session           *hdfsSession
+	session           *session
 	in                *bufio.Reader
 	stopCloseOnCancel func() bool
 	sent, received    bool

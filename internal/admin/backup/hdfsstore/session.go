@@ -1,4 +1,4 @@
-package backup
+package hdfsstore
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"path"
 	"slices"
@@ -32,11 +33,11 @@ const (
 	connectStagger = 300 * time.Millisecond
 )
 
-// An hdfsSession is an HDFS client for a single NameNode, together with its connections. It is discarded after a
+// A session is an HDFS client for a single NameNode, together with its connections. It is discarded after a
 // transient failure.
-type hdfsSession struct {
+type session struct {
 	*hdfs.Client
-	hdfsConfig
+	Config
 	*nameNodeClient
 	cancel context.CancelFunc // closes all connections, which Client.Close does not do
 	owner  *hdfs.FileStatus   // status of the target directory, or of its nearest existing ancestor
@@ -57,9 +58,9 @@ func recoverAsError(err *error) {
 var errDenied = errors.New("access is denied")
 
 // connect tries the NameNodes concurrently, and returns a session with the first that proves to be active.
-func (p *hdfsStore) connect(ctx context.Context) (*hdfsSession, error) {
+func (p *Store) connect(ctx context.Context) (*session, error) {
 	type result struct {
-		*hdfsSession
+		*session
 		err error
 	}
 	search, stop := context.WithCancel(ctx)
@@ -67,16 +68,16 @@ func (p *hdfsStore) connect(ctx context.Context) (*hdfsSession, error) {
 	results := make(chan result)
 	done := make(chan struct{})
 	defer close(done)
-	for i, n := range p.nameNodes {
+	for i, n := range p.NameNodes {
 		go func() {
 			client := &nameNodeClient{
-				user:         p.caller,
+				user:         p.Caller,
 				nameNode:     n,
 				initialDelay: p.initialDelay,
 				backoffs:     &p.backoffs[i],
 				timeout:      connectTimeout,
 			}
-			s := &hdfsSession{hdfsConfig: p.hdfsConfig, nameNodeClient: client}
+			s := &session{Config: p.Config, nameNodeClient: client}
 			s.ctx, s.cancel = context.WithCancel(ctx)
 			detach := context.AfterFunc(search, s.cancel)
 			err := admin.Sleep(search, time.Duration(i)*connectStagger)
@@ -113,16 +114,16 @@ func (p *hdfsStore) connect(ctx context.Context) (*hdfsSession, error) {
 	var failures []string
 	denied := 0
 	standby := false
-	for range p.nameNodes {
+	for range p.NameNodes {
 		r := <-results
 		if errors.Is(r.err, errDenied) {
 			denied++
 		}
 		// A not-exist error, as for a missing Kerberos ticket cache, must not be returned as it is, because callers
 		// would mistake it for a missing backup entry. Only its text is kept, in failures.
-		tryOthers := isTransient(r.err) || isNotExist(r.err) || errors.Is(r.err, errDenied)
-		if !tryOthers || denied == len(p.nameNodes) {
-			return r.hdfsSession, r.err
+		tryOthers := isTransient(r.err) || errors.Is(r.err, fs.ErrNotExist) || errors.Is(r.err, errDenied)
+		if !tryOthers || denied == len(p.NameNodes) {
+			return r.session, r.err
 		}
 		failures = append(failures, r.err.Error())
 		standby = standby || errors.As(r.err, &noActiveError{})
@@ -141,7 +142,7 @@ func isNotActiveError(e *hadooprpc.RemoteError) bool {
 	return strings.HasSuffix(e.Class, ".StandbyException") || strings.HasSuffix(e.Class, ".ObserverRetryOnActiveException")
 }
 
-func (s *hdfsSession) open() (err error) {
+func (s *session) open() (err error) {
 	defer recoverAsError(&err)
 	// Check that the NameNode is active. An observer may serve stale reads, but it rejects renewLease. Other
 	// exceptions, such as for safe mode, come from an active NameNode.
@@ -163,7 +164,7 @@ func (s *hdfsSession) open() (err error) {
 	conn := &relayConn{Conn: s.socket, session: s}
 	o := hdfs.ClientOptions{
 		Addresses:           []string{s.nameNode.Address},
-		User:                s.caller.User,
+		User:                s.Caller.User,
 		UseDatanodeHostname: s.byHostname,
 		NamenodeDialFunc:    func(context.Context, string, string) (net.Conn, error) { return conn, conn.err },
 		DatanodeDialFunc:    func(_ context.Context, _, address string) (net.Conn, error) { return s.dialDataNode(address) },
@@ -179,7 +180,7 @@ func (s *hdfsSession) open() (err error) {
 	if s.Client, err = hdfs.NewClient(o); err != nil {
 		return err
 	}
-	if err := s.findOwner(s.root); err != nil {
+	if err := s.findOwner(s.Root); err != nil {
 		return err
 	}
 	_, err = s.ServerDefaults() // fetch the defaults now, because the library caches them without locking
@@ -191,9 +192,9 @@ func (s *hdfsSession) open() (err error) {
 
 // findOwner records the owner of dir, or of its nearest existing ancestor. It returns a refusal if that directory is in
 // an unsupported encryption zone.
-func (s *hdfsSession) findOwner(dir string) error {
+func (s *session) findOwner(dir string) error {
 	info, err := s.Stat(dir)
-	if isNotExist(err) && dir != "/" {
+	if errors.Is(err, fs.ErrNotExist) && dir != "/" {
 		return s.findOwner(path.Dir(dir))
 	}
 	if err != nil {
@@ -208,7 +209,7 @@ func (s *hdfsSession) findOwner(dir string) error {
 	return err
 }
 
-func (s *hdfsSession) close() {
+func (s *session) close() {
 	if s == nil {
 		return
 	}
@@ -220,7 +221,7 @@ func (s *hdfsSession) close() {
 
 // forward sends an RPC of the HDFS library to the NameNode. It adds request fields that the library omits, and hides
 // response fields that the library would mishandle.
-func (s *hdfsSession) forward(method string, request []byte) ([]byte, error) {
+func (s *session) forward(method string, request []byte) ([]byte, error) {
 	switch method {
 	case "addBlock":
 		return s.addBlock(request)
@@ -248,7 +249,7 @@ func (s *hdfsSession) forward(method string, request []byte) ([]byte, error) {
 // encrypt requests. The library sets no deadlines; nameNodeClient applies its own timeouts.
 type relayConn struct {
 	net.Conn
-	session  *hdfsSession
+	session  *session
 	response bytes.Buffer
 	err      error
 }

@@ -1,4 +1,4 @@
-package backup
+package hdfsstore
 
 import (
 	"cmp"
@@ -13,6 +13,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"gojn/internal/admin/backup/filestore"
 )
 
 // The HDFS library's KMS client has no timeout, uses neither the configured trust store nor gojn's Kerberos login, and
@@ -28,15 +30,15 @@ var kmsURI = regexp.MustCompile(`^kms://(https?)@([^:/]+)(:\d+)?(/.*)?$`)
 
 // keyServers returns the URLs of the KMS instances. It returns a refusal if the key provider is not a KMS, or if suite,
 // a CipherSuiteProto value, is not supported.
-func (s *hdfsSession) keyServers(suite uint64) (urls []string, err error) {
+func (s *session) keyServers(suite uint64) (urls []string, err error) {
 	const aesCTR = 2
 	m := kmsURI.FindStringSubmatch(s.keyProvider)
 	switch {
 	case m == nil:
-		return nil, refusef("the backup is in an encryption zone, so hadoop.security.key.provider.path must be a kms:// URI; "+
+		return nil, filestore.Refusef("the backup is in an encryption zone, so hadoop.security.key.provider.path must be a kms:// URI; "+
 			"%q is not supported", s.keyProvider)
 	case suite != aesCTR:
-		return nil, refusef("an encryption zone with a cipher other than AES/CTR/NoPadding is not supported")
+		return nil, filestore.Refusef("an encryption zone with a cipher other than AES/CTR/NoPadding is not supported")
 	}
 	for host := range strings.SplitSeq(m[2], ";") {
 		urls = append(urls, m[1]+"://"+host+m[3]+strings.TrimSuffix(m[4], "/"))
@@ -46,11 +48,11 @@ func (s *hdfsSession) keyServers(suite uint64) (urls []string, err error) {
 
 // cipherOf returns the cipher stream for the named file, or nil if the file is not encrypted. It refuses an
 // erasure-coded file, whose raw blocks the HDFS library would mistake for the file's content.
-func (s *hdfsSession) cipherOf(name string) (cipher.Stream, error) {
+func (s *session) cipherOf(name string) (cipher.Stream, error) {
 	response, err := s.call("getFileInfo", appendField(nil, 1, name))
 	status := protoField(response, 1)
 	if protoField(status, ecPolicy) != nil {
-		return nil, refusef("%s is erasure-coded, which is not supported: "+
+		return nil, filestore.Refusef("%s is erasure-coded, which is not supported: "+
 			"copy the backup to a local directory with hdfs dfs -get", name)
 	}
 	info := protoField(status, fileEncryptionInfo)
@@ -80,7 +82,7 @@ func (s *hdfsSession) cipherOf(name string) (cipher.Stream, error) {
 }
 
 // decryptKey asks a KMS to decrypt the key in a FileEncryptionInfoProto, as KMSClientProvider.decryptEncryptedKey does.
-func (s *hdfsSession) decryptKey(kms string, info []byte) ([]byte, error) {
+func (s *session) decryptKey(kms string, info []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, nameNodeTimeout)
 	defer cancel()
 	request, _ := json.Marshal(map[string]any{
@@ -89,7 +91,7 @@ func (s *hdfsSession) decryptKey(kms string, info []byte) ([]byte, error) {
 		"name":     string(protoField(info, 5)),
 	})
 	keyVersion := url.PathEscape(string(protoField(info, 6)))
-	status, body, err := s.caller.Post(ctx, kms+"/v1/keyversion/"+keyVersion+"/_eek?eek_op=decrypt", request)
+	status, body, err := s.Caller.Post(ctx, kms+"/v1/keyversion/"+keyVersion+"/_eek?eek_op=decrypt", request)
 	if err != nil {
 		return nil, fmt.Errorf("KMS %s: %v", kms, err) //nolint:errorlint // a missing trust store must not look like a missing entry
 	}
