@@ -291,8 +291,10 @@ long-timeouts: compat-timeouts ### slow or unresponsive DNS, LDAP and KDC; many 
 long-corruption: compat-corruption ### corrupt, partly written and misplaced files, and fsck
 long-disks: compat-disks ### full, slow and failed disks
 long-continuity: compat-continuity ### failovers at a wrong txid, and overlaps and gaps left by Java nodes
-long-troubleshooting: compat-troubleshooting ### the outages and answers of Troubleshooting
-long-status: compat-status ### the findings and the advice of status
+long-troubleshooting: compat-troubleshooting ### the other outages and answers of Troubleshooting
+long-lostdisks: compat-lostdisks ### recovery after most nodes have lost their disks or were reverted
+long-format: compat-format ### formats and initializations, and undoing them
+long-status: compat-status ### the findings of status
 long-backup: compat-backup ### backups and restores
 long-commands: compat-commands ### check and edits, and the commands with Java peers
 long-monitoring: compat-monitoring ### metrics and logs, compared with the Java JournalNode

@@ -113,6 +113,7 @@ func TestAddNodes_BothVote(t *testing.T) {
 	}
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := beginGrowth(t, ctx, site, 1, 3)
+		g.RollAndAwaitStandby() // The clients' directories must survive, or the loss cannot be counted.
 		stopActive := g.followUntil("stop hadoop-hdfs-namenode")
 		third := g.Journals[2]
 		g.mustRefuseVote(2, "without some acknowledged edits")

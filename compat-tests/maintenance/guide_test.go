@@ -16,6 +16,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/oracle"
 	"gojn/internal/admin/change"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestChangeNodes_SecureWithZKFC: with Kerberos, ZKFCs and an observer, the steps of change-nodes grow one node to three, and then move
@@ -45,6 +46,8 @@ func TestChangeNodes_SecureWithZKFC(t *testing.T) {
 		g := r.beginChange(four[:3], four[1:])
 		g.follow()
 		check(t, p.Observer.WaitState(ctx, "observer"))
+		check(t, p.StartController(2)) // haadmin -failover needs each NameNode's ZKFC.
+		nodetest.Poll(t, "the observer's ZKFC runs", func() bool { return strings.Contains(p.Controllers[2].FullLog(), "SERVICE_HEALTHY") })
 		g.failOverWithoutOldNodes()
 	})
 }
@@ -183,6 +186,7 @@ func (g *guidedChange) do(advice change.Advice) {
 		case step.Set != nil && step.Role == change.NameNodeRole:
 			check(g.T, m.Reconfigure(step.Set))
 		case step.Set != nil:
+			check(g.T, os.MkdirAll(m.node.Edits, 0o700)) // The note of the next step asks for it on a new host.
 			check(g.T, m.node.Configure(g.nodeProperties().With(step.Set)))
 		case step.Repeat:
 			must(m.shell("for _ in $(seq 20); do " + step.Command + " && exit; sleep 2; done; false"))(g.T)

@@ -1,4 +1,4 @@
-// Package status tests the findings of journalnode status, and its advice where the obvious step would do harm.
+// Package status tests the findings of journalnode status.
 package status
 
 import (

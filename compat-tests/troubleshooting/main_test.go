@@ -1,4 +1,5 @@
-// Package troubleshooting causes the outages of docs/troubleshooting.md, and follows each answer on that page.
+// Package troubleshooting causes the outages of docs/troubleshooting.md, and follows each answer on that page. The answers
+// about lost disks and about formats have their own topics, lostdisks and format.
 package troubleshooting
 
 import (

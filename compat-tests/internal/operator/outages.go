@@ -186,3 +186,11 @@ func RolledBackUpgrade(t *testing.T, ctx context.Context, site *hadoop.Site) *Op
 	must(o.Writer.Rollback(ctx))(t)
 	return o
 }
+
+// WriteDoomedEdit makes n active, and writes an edit that the procedure is to discard.
+func (o *Operator) WriteDoomedEdit(n *hadoop.NameNode) {
+	check(o.T, n.Start(o.Ctx))
+	o.Activate(n)
+	check(o.T, n.Mkdirs(o.Ctx, "/discarded"))
+	o.ActiveSince = true
+}

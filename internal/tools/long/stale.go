@@ -10,7 +10,7 @@ import (
 const (
 	noParts       = ``
 	installParts  = `systemd|packages-.*|newcomer`
-	operatorParts = `troubleshooting|status|continuity|maintenance|backup`
+	operatorParts = `troubleshooting|lostdisks|format|status|continuity|maintenance|backup`
 )
 
 // A scope limits the parts that a change to some files can affect.

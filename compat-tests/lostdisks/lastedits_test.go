@@ -1,4 +1,4 @@
-package troubleshooting
+package lostdisks
 
 import (
 	"context"
@@ -14,9 +14,6 @@ import (
 	"gojn/compat-tests/internal/operator"
 	"gojn/internal/admin/remedy"
 )
-
-// In each test of this file, most nodes lose edits that only the directory of the last active NameNode still has. That is the
-// second NameNode, so a step that takes the first one loses them.
 
 // writeWithoutA fails over, and then writes nine edits while node A is down. It leaves all nodes running.
 func writeWithoutA(o *operator.Operator) {
@@ -141,23 +138,6 @@ func TestAdvice_RevertedUnderIdleNameNode(t *testing.T) {
 		check(t, o.Write(9))
 		o.RevertToSnapshot(o.Journals)
 		o.RequireStatusAsDocumented("active-ahead")
-		o.FollowAdvice()
-	})
-}
-
-// TestAdvice_NewCluster: the steps that status prints for nodes that were never formatted lead to a working cluster.
-func TestAdvice_NewCluster(t *testing.T) {
-	harness.RunOnGojn(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{})
-		for _, j := range o.Journals {
-			check(t, j.Configure(o.Properties()))
-		}
-		check(t, o.StartJournals(ctx))
-		for _, n := range o.NameNodes {
-			check(t, os.MkdirAll(n.Directory(), 0o700))
-			check(t, o.GiveToDaemons(n.Directory()))
-		}
-		o.RunAdviceOnce("as in a new cluster")
 		o.FollowAdvice()
 	})
 }

@@ -1,0 +1,15 @@
+// Package format tests how an operator formats a journal, initializes it again, or undoes either.
+package format
+
+import (
+	"testing"
+
+	"gojn/compat-tests/internal/harness"
+	"gojn/internal/testing/errtest"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }
+
+var check = errtest.Must
+
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

@@ -1,0 +1,15 @@
+// Package lostdisks tests how an operator recovers after most nodes have lost their disks, or were reverted to a snapshot.
+package lostdisks
+
+import (
+	"testing"
+
+	"gojn/compat-tests/internal/harness"
+	"gojn/internal/testing/errtest"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }
+
+var check = errtest.Must
+
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }
