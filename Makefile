@@ -127,7 +127,7 @@ test-race: ### run the unit tests under the race detector (7 min; needs a C comp
 # The daemon's tests take the longest, so they start first.
 test-race-short: ## run only the concurrency tests under the race detector (3 min; needs a C compiler)
 	CGO_ENABLED=1 $(TEST) -race -short -p 3 gojn/internal/daemon $(CONCURRENT) | $(REPORT)
-	CGO_ENABLED=1 $(TEST) -race -run '$(CONCURRENT_JOURNAL)' ./jnserver/journal ./internal/core/journal ./internal/extension/repair | $(REPORT)
+	CGO_ENABLED=1 $(TEST) -race -run '$(CONCURRENT_JOURNAL)' ./jnserver/journal ./internal/core/journal ./internal/extension/{adopt,repair} | $(REPORT)
 
 crash: ## run all crash tests: power cuts, failing and hanging disks, omitted syncs (5 min; CRASH=regexp)
 	go test -v -timeout 3h -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'

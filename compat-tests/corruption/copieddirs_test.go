@@ -13,6 +13,7 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/successor"
 	"gojn/compat-tests/internal/wire"
 )
 
@@ -21,11 +22,11 @@ import (
 // restarts, a NameNode recovers the edit from A.
 func TestDirectoryCopiedIn(t *testing.T) {
 	on := harness.Releases{CI: "3.4.2", Long: "2.7.7 3.4.2"}
-	nameNodeScenario{run: func(t *testing.T, c *damagedCluster) {
-		c.AwaitWritten(c.mkdirs(5), nodeset.NodeC)
+	successor.Scenario{Run: func(t *testing.T, c *successor.Cluster) {
+		c.AwaitWritten(c.Mkdirs(5), nodeset.NodeC)
 		c.Kill(nodeset.NodeC)
-		c.mkdirs(1)
-		c.killAll()
+		c.Mkdirs(1)
+		c.KillAll()
 
 		a := c.Nodes[nodeset.NodeA]
 		open := must(os.ReadFile(c.InProgressPath(nodeset.NodeA, 1)))(t)
@@ -33,20 +34,20 @@ func TestDirectoryCopiedIn(t *testing.T) {
 		check(t, os.Rename(a.Edits, old))
 		check(t, os.Mkdir(a.Edits, 0o755))
 		c.Start(nodeset.NodeA)
-		c.copyIn(nodeset.NodeA, old)
+		copyIn(c, nodeset.NodeA, old)
 		check(t, a.Stop())
 		c.Start(nodeset.NodeA, nodeset.NodeC)
 		if err := checkSegmentFile(c.InProgressPath(nodeset.NodeA, 1), open); err != nil {
 			t.Errorf("%v; A has %v", err, slices.Sorted(maps.Keys(segmentFiles(c.Set, nodeset.NodeA))))
 		}
-		check(t, c.startActive(c.next))
-		c.requireNextHasDirs(len(c.ackedDirs))
-	}}.runOnBothKinds(t, on)
+		check(t, c.StartActive(c.Next))
+		c.RequireNextHasDirs(len(c.AckedDirs))
+	}}.RunOnBothKinds(t, on)
 }
 
 // copyIn copies a directory, in lexical order, into the edits directory of a running node. After each file it requests
 // the manifest, as a standby does constantly, so that the node sees every intermediate state.
-func (c *damagedCluster) copyIn(node int, from string) {
+func copyIn(c *successor.Cluster, node int, from string) {
 	c.T.Helper()
 	standby := wire.Writer{Journal: hadoop.JournalID, Nodes: c.Addresses()}
 	check(c.T, fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
@@ -78,49 +79,49 @@ func segmentFiles(s nodeset.Set, node int) map[string]string {
 // either. Those of 3.4 store the original's segment next to their own, and then no NameNode can become active.
 func TestClonedClusterFetchesNothing(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7 3.4.2"}
-	h := nameNodeScenario{keys: nodeset.EagerSync}
-	h.run = func(t *testing.T, origin *damagedCluster) {
-		shared := origin.mkdirs(3)
+	h := successor.Scenario{Keys: nodeset.EagerSync}
+	h.Run = func(t *testing.T, origin *successor.Cluster) {
+		shared := origin.Mkdirs(3)
 		origin.AwaitWritten(shared, origin.All()...)
-		origin.killAll()
-		c := h.coldCopy(origin)
+		origin.KillAll()
+		c := coldCopy(h, origin)
 
 		// Both clusters continue from the same txid. The original finalizes a segment that ends at the last txid that
 		// the clone knows to be committed. If the segment ended earlier, the recovery would notice the loss.
-		for _, each := range []*damagedCluster{c, origin} {
+		for _, each := range []*successor.Cluster{c, origin} {
 			each.Start(each.All()...)
-			check(t, each.startActive(each.writer))
-			each.awaitFinalized(1, shared)
+			check(t, each.StartActive(each.Writer))
+			each.AwaitFinalized(1, shared)
 		}
-		c.AwaitWritten(c.mkdir(c.writer, numbered("/copy", 6)...), c.All()...)
-		c.killAll()
+		c.AwaitWritten(c.Mkdir(c.Writer, numbered("/copy", 6)...), c.All()...)
+		c.KillAll()
 		foreign := numbered("/origin", 4)
-		end := origin.mkdir(origin.writer, foreign...) + 1
-		origin.roll()
-		origin.awaitFinalized(shared+1, end)
-		origin.writer.Kill()
+		end := origin.Mkdir(origin.Writer, foreign...) + 1
+		origin.Roll()
+		origin.AwaitFinalized(shared+1, end)
+		origin.Writer.Kill()
 
 		var before []map[string]string
 		for _, n := range c.All() {
 			before = append(before, segmentFiles(c.Set, n))
 		}
 		c.Start(c.All()...)
-		if c.isAllJava() && c.cluster.Install.Release.Version != hadoop.Hadoop277.Version {
+		if c.IsAllJava() && c.HDFS.Install.Release.Version != hadoop.Hadoop277.Version {
 			for _, n := range c.All() { // The first call starts Java's syncer.
 				_, _ = (&wire.Writer{Journal: hadoop.JournalID, Nodes: c.Addresses()}).Manifest(c.Ctx, n)
 			}
-			c.awaitFinalized(shared+1, end)
-			if c.startActive(c.next) == nil {
-				t.Fatalf("%s is active over two segments with the same first txid", c.next.ID)
+			c.AwaitFinalized(shared+1, end)
+			if c.StartActive(c.Next) == nil {
+				t.Fatalf("%s is active over two segments with the same first txid", c.Next.ID)
 			}
-			t.Log(lastError(c.next.Process))
+			t.Log(successor.LastError(c.Next.Process))
 			for _, n := range c.All() {
 				check(t, checkSegmentFile(c.InProgressPath(n, shared+1), []byte(before[n][filepath.Base(c.InProgressPath(n, shared+1))])))
 			}
 			return
 		}
 		for _, n := range c.All() {
-			if !c.isAllJava() {
+			if !c.IsAllJava() {
 				awaitSyncRounds(c.Set, n, 2)
 			}
 			if now := segmentFiles(c.Set, n); !maps.Equal(now, before[n]) {
@@ -128,29 +129,29 @@ func TestClonedClusterFetchesNothing(t *testing.T) {
 					slices.Sorted(maps.Keys(before[n])), slices.Sorted(maps.Keys(now)))
 			}
 		}
-		check(t, c.startActive(c.next))
-		c.checkDirs(c.next, c.ackedDirs, foreign...)
+		check(t, c.StartActive(c.Next))
+		c.CheckDirs(c.Next, c.AckedDirs, foreign...)
 	}
-	h.runOnBothKinds(t, on)
+	h.RunOnBothKinds(t, on)
 }
 
 // coldCopy clones the directories of a stopped cluster into a cluster with new addresses. The clone's NameNodes use the
 // new JournalNodes, but its JournalNodes still list the original nodes as their peers.
-func (h nameNodeScenario) coldCopy(origin *damagedCluster) *damagedCluster {
+func coldCopy(h successor.Scenario, origin *successor.Cluster) *successor.Cluster {
 	t := origin.T
 	t.Helper()
 	var kinds []hadoop.Kind
 	for _, j := range origin.Nodes {
 		kinds = append(kinds, j.Kind)
 	}
-	h.prepare = func(c *damagedCluster) { c.nodeKeys = origin.nodeKeys }
-	c := h.configure(t, origin.cluster.Install.Release, kinds)
-	c.ackedDirs = slices.Clone(origin.ackedDirs)
+	h.Prepare = func(c *successor.Cluster) { c.NodeKeys = origin.NodeKeys }
+	c := h.Configure(t, origin.HDFS.Install.Release, kinds)
+	c.AckedDirs = slices.Clone(origin.AckedDirs)
 	for i, j := range c.Nodes {
 		check(t, os.CopyFS(j.Edits, os.DirFS(origin.Nodes[i].Edits)))
 	}
-	for i, n := range c.cluster.NameNodes {
-		check(t, os.CopyFS(n.Directory(), os.DirFS(origin.cluster.NameNodes[i].Directory())))
+	for i, n := range c.HDFS.NameNodes {
+		check(t, os.CopyFS(n.Directory(), os.DirFS(origin.HDFS.NameNodes[i].Directory())))
 	}
 	return c
 }

@@ -10,11 +10,12 @@ import (
 
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/successor"
 	"gojn/compat-tests/internal/workload"
 )
 
 // fsck runs journalnode fsck with a node's site files, and checks the exit code and output.
-func (c *damagedCluster) fsck(node, code int, pattern string, args ...string) {
+func fsck(c *successor.Cluster, node, code int, pattern string, args ...string) {
 	c.T.Helper()
 	command := exec.CommandContext(c.Ctx, harness.Binary(c.T), append([]string{"fsck", "--config", c.Nodes[node].ConfDir()}, args...)...)
 	out, err := command.CombinedOutput()
@@ -27,24 +28,24 @@ func (c *damagedCluster) fsck(node, code int, pattern string, args ...string) {
 	}
 }
 
-func (c *damagedCluster) repair(node, code int, pattern string, flags ...string) {
+func repair(c *successor.Cluster, node, code int, pattern string, flags ...string) {
 	c.T.Helper()
 	check(c.T, c.Nodes[node].Stop())
-	c.fsck(node, code, pattern, append(flags, "--repair", c.Nodes[node].Edits)...)
+	fsck(c, node, code, pattern, append(flags, "--repair", c.Nodes[node].Edits)...)
 	c.Start(node)
 }
 
 // takeOverWithAllEdits activates the next NameNode, checks that it has every acknowledged directory, and makes it the
 // writer.
-func (c *damagedCluster) takeOverWithAllEdits() {
+func takeOverWithAllEdits(c *successor.Cluster) {
 	c.T.Helper()
-	check(c.T, c.startActive(c.next))
-	client := must(workload.Connect(c.next.RPC))(c.T)
+	check(c.T, c.StartActive(c.Next))
+	client := must(workload.Connect(c.Next.RPC))(c.T)
 	defer client.Close()
-	for _, dir := range c.ackedDirs {
+	for _, dir := range c.AckedDirs {
 		must(client.Stat(dir))(c.T)
 	}
-	c.writer, c.next = c.next, c.writer
+	c.Writer, c.Next = c.Next, c.Writer
 }
 
 // TestFsck_RepairsQuorum: following the advice of fsck recovers every acknowledged edit after a majority loses its last
@@ -52,89 +53,89 @@ func (c *damagedCluster) takeOverWithAllEdits() {
 // unreadable on all nodes, namenode -recover loses only that transaction.
 func TestFsck_RepairsQuorum(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
-	nameNodeScenario{run: func(t *testing.T, c *damagedCluster) {
-		first := c.mkdirs(56) + 2
-		c.roll()
-		c.AwaitWritten(c.mkdirs(41), c.All()...)
-		c.killAll()
+	successor.Scenario{Run: func(t *testing.T, c *successor.Cluster) {
+		first := c.Mkdirs(56) + 2
+		c.Roll()
+		c.AwaitWritten(c.Mkdirs(41), c.All()...)
+		c.KillAll()
 		check(t, errors.Join(os.Remove(c.InProgressPath(nodeset.NodeA, first)), os.Remove(c.InProgressPath(nodeset.NodeB, first))))
 		c.Start(nodeset.NodeA, nodeset.NodeB)
-		err := c.startActive(c.next)
+		err := c.StartActive(c.Next)
 		if t.Log("without the third node:", err); err == nil {
 			t.Fatal("a NameNode is active without committed edits")
 		}
-		c.next.Kill()
+		c.Next.Kill()
 		c.Start(nodeset.NodeC)
-		c.fsck(nodeset.NodeC, 1, "lost committed edits; the edits are on "+c.Nodes[nodeset.NodeC].RPC)
-		c.repair(nodeset.NodeA, 0, "keep this node out of failovers")
-		c.repair(nodeset.NodeB, 0, "take part in failovers again")
-		c.takeOverWithAllEdits()
+		fsck(c, nodeset.NodeC, 1, "lost committed edits; the edits are on "+c.Nodes[nodeset.NodeC].RPC)
+		repair(c, nodeset.NodeA, 0, "keep this node out of failovers")
+		repair(c, nodeset.NodeB, 0, "take part in failovers again")
+		takeOverWithAllEdits(c)
 
-		c.roll()
-		c.AwaitWritten(c.mkdirs(5), c.All()...)
+		c.Roll()
+		c.AwaitWritten(c.Mkdirs(5), c.All()...)
 		snapshots := t.TempDir()
 		for _, j := range c.Nodes[:nodeset.NodeC] {
 			check(t, os.CopyFS(filepath.Join(snapshots, j.Name), os.DirFS(j.Edits)))
 		}
-		c.mkdirs(5)
-		c.roll()
-		c.AwaitWritten(c.mkdirs(5), nodeset.NodeC)
-		c.killAll()
+		c.Mkdirs(5)
+		c.Roll()
+		c.AwaitWritten(c.Mkdirs(5), nodeset.NodeC)
+		c.KillAll()
 		for _, j := range c.Nodes[:nodeset.NodeC] {
 			check(t, errors.Join(os.RemoveAll(j.Edits), os.CopyFS(j.Edits, os.DirFS(filepath.Join(snapshots, j.Name)))))
 		}
 		c.Start(c.All()...)
-		c.fsck(nodeset.NodeC, 1, `was reverted.*\n.*DO NOT START A NAMENODE`)
-		c.repair(nodeset.NodeA, 0, "keep this node out of failovers", "--went-back")
-		c.repair(nodeset.NodeB, 0, "take part in failovers again", "--went-back")
-		c.takeOverWithAllEdits()
+		fsck(c, nodeset.NodeC, 1, `was reverted.*\n.*DO NOT START A NAMENODE`)
+		repair(c, nodeset.NodeA, 0, "keep this node out of failovers", "--went-back")
+		repair(c, nodeset.NodeB, 0, "take part in failovers again", "--went-back")
+		takeOverWithAllEdits(c)
 
-		c.roll()
-		c.AwaitWritten(c.mkdirs(5), c.All()...)
+		c.Roll()
+		c.AwaitWritten(c.Mkdirs(5), c.All()...)
 		c.Kill(nodeset.NodeC)
-		c.mkdirs(5)
-		c.killAll()
+		c.Mkdirs(5)
+		c.KillAll()
 		for _, n := range c.All() {
 			check(t, os.Truncate(c.File(n, "last-promised-epoch"), 0))
 		}
 		c.Start(c.All()...)
-		c.repair(nodeset.NodeA, 1, "may have more edits")
-		c.repair(nodeset.NodeB, 1, "may have more edits")
-		c.repair(nodeset.NodeC, 0, "take part in failovers again")
-		c.fsck(nodeset.NodeC, 1, "may have lost data")
-		c.repair(nodeset.NodeA, 0, "take part in failovers again")
-		c.fsck(nodeset.NodeC, 0, "in order")
-		c.takeOverWithAllEdits()
+		repair(c, nodeset.NodeA, 1, "may have more edits")
+		repair(c, nodeset.NodeB, 1, "may have more edits")
+		repair(c, nodeset.NodeC, 0, "take part in failovers again")
+		fsck(c, nodeset.NodeC, 1, "may have lost data")
+		repair(c, nodeset.NodeA, 0, "take part in failovers again")
+		fsck(c, nodeset.NodeC, 0, "in order")
+		takeOverWithAllEdits(c)
 
-		first = c.mkdirs(1) + 2
-		c.roll()
-		last := c.mkdirs(5) + 1
-		c.roll()
-		c.awaitFinalized(first, last)
-		c.killAll()
+		first = c.Mkdirs(1) + 2
+		c.Roll()
+		last := c.Mkdirs(5) + 1
+		c.Roll()
+		c.AwaitFinalized(first, last)
+		c.KillAll()
 		for _, n := range c.All() {
 			check(t, os.Remove(c.FinalizedPath(n, first, last)))
 		}
 		c.Start(c.All()...)
-		c.fsck(nodeset.NodeC, 1, "See troubleshooting.md#", "--repair")
+		fsck(c, nodeset.NodeC, 1, "See troubleshooting.md#", "--repair")
 		for _, n := range c.All() {
-			c.repair(n, 0, "", "--from", "file://"+c.writer.Directory())
+			repair(c, n, 0, "", "--from", "file://"+c.Writer.Directory())
 		}
-		c.takeOverWithAllEdits()
+		takeOverWithAllEdits(c)
 
-		first = c.mkdirs(1) + 2
-		c.roll()
-		c.AwaitWritten(c.mkdirs(10), c.All()...)
-		c.killAll()
+		first = c.Mkdirs(1) + 2
+		c.Roll()
+		c.AwaitWritten(c.Mkdirs(10), c.All()...)
+		c.KillAll()
 		for _, n := range c.All() {
 			flipBit(c.Set, c.InProgressPath(n, first), first+5)
 		}
 		c.Start(c.All()...)
-		c.repair(nodeset.NodeA, 1, "keep this node out of failovers", "--accept-loss")
-		c.repair(nodeset.NodeB, 1, "#segments-are-missing", "--accept-loss")
-		c.repair(nodeset.NodeC, 1, "#segments-are-missing", "--accept-loss")
-		must(c.next.Recover(c.Ctx))(t)
-		check(t, c.startActive(c.next))
-		c.requireNextHasDirs(len(c.ackedDirs) - 1)
-	}}.runOn(t, on)
+		repair(c, nodeset.NodeA, 1, "keep this node out of failovers", "--accept-loss")
+		repair(c, nodeset.NodeB, 1, "#segments-are-missing", "--accept-loss")
+		repair(c, nodeset.NodeC, 1, "#segments-are-missing", "--accept-loss")
+		must(c.Next.Recover(c.Ctx))(t)
+		check(t, c.StartActive(c.Next))
+		c.RequireNextHasDirs(len(c.AckedDirs) - 1)
+	}}.RunOn(t, on)
 }

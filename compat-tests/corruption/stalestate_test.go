@@ -11,6 +11,7 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/successor"
 	"gojn/compat-tests/internal/wire"
 )
 
@@ -54,7 +55,7 @@ func TestHAEnabledAgain(t *testing.T) {
 		// gojn may take a second to notice the deletion, which is less than a NameNode needs to start. The Java
 		// JournalNode never notices, and no peer queries it.
 		q.Await(func() error {
-			answer, err := callNode(q.Set, nodeset.NodeA, "getJournalState", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
+			answer, err := successor.CallNode(q.Set, nodeset.NodeA, "getJournalState", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
 			if _, refused := errors.AsType[*wire.RemoteError](err); refused || q.Nodes[nodeset.NodeA].Kind == hadoop.Java {
 				return nil
 			}
@@ -89,7 +90,7 @@ func TestGapBelowOldPurge(t *testing.T) {
 			})
 		}
 		for _, n := range q.All() {
-			must(callNode(q.Set, n, "discardSegments", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 11)))(t)
+			must(successor.CallNode(q.Set, n, "discardSegments", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 11)))(t)
 		}
 
 		w = q.Writer()

@@ -56,7 +56,6 @@ var (
 	wantNoEdits   = coretest.WantNoEdits
 	wantPrepared  = coretest.WantPrepared
 	wantWithheld  = journaltest.WantWithheld
-	wipedJournal  = journaltest.Wiped
 	writeTo       = journaltest.WriteFile
 	writes        = journaltest.Writes
 	written       = journaltest.Written

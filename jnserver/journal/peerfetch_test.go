@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/core/journal/coretest"
+	"gojn/internal/testing/watched"
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
@@ -15,29 +16,6 @@ import (
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
-
-// verifiedDownload returns a verified download of the segment with txids first through last.
-func verifiedDownload(t testing.TB, j *journal.Journal, first, last storage.TxID) *fetch.Download {
-	t.Helper()
-	base, err := j.SyncBase()
-	must(t, err)
-	w, err := j.BeginSync(base, storage.Range{First: first, Last: last})
-	must(t, err)
-	_, err = w.Write(segmentFile(first, last))
-	must(t, err)
-	must(t, w.Verify())
-	return w
-}
-
-// syncIn downloads and promotes one segment. It returns an error if the journal refuses the segment.
-func syncIn(t testing.TB, j *journal.Journal, peersCommitted, first, last storage.TxID) error {
-	t.Helper()
-	w := verifiedDownload(t, j, first, last)
-	refused, err := j.PromoteSynced([]*fetch.Download{w}, peersCommitted)
-	must(t, err)
-	must(t, j.EndSync(w))
-	return refused[0]
-}
 
 // TestSync_OnlyCommitted: a segment is installed only if it is known to be committed. The peers' committed txid is used
 // only by a wiped node that has none of its own, and is never stored.
@@ -51,23 +29,23 @@ func TestSync_OnlyCommitted(t *testing.T) {
 		t.Errorf("unformatted: %v", err)
 	}
 	must(t, j.FormatLikePeer(fixtureInfo))
-	if err := syncIn(t, j, storage.InvalidTxID, 1, 3); !errors.Is(err, journal.ErrNotCommitted) {
+	if err := watched.SyncIn(t, j, storage.InvalidTxID, 1, 3); !errors.Is(err, journal.ErrNotCommitted) {
 		t.Errorf("nothing is known: %v", err)
 	}
-	must(t, syncIn(t, j, 3, 1, 3))
+	must(t, watched.SyncIn(t, j, 3, 1, 3))
 	if s := j.Snapshot(); s.CommittedKnown || s.Highest != 3 {
 		t.Errorf("committed %v %v, highest %d", s.Committed, s.CommittedKnown, s.Highest)
 	}
-	if err := syncIn(t, j, 5, 4, 6); !errors.Is(err, journal.ErrNotCommitted) {
+	if err := watched.SyncIn(t, j, 5, 4, 6); !errors.Is(err, journal.ErrNotCommitted) {
 		t.Errorf("a peer knows less: %v", err)
 	}
 	w := &writer{Epoch: 1}
 	w.Committed = 6
 	must(t, j.Heartbeat(w.Info()))
-	if err := syncIn(t, j, 90, 7, 9); !errors.Is(err, journal.ErrNotCommitted) {
+	if err := watched.SyncIn(t, j, 90, 7, 9); !errors.Is(err, journal.ErrNotCommitted) {
 		t.Errorf("a peer knows more than this node: %v", err)
 	}
-	must(t, syncIn(t, j, 90, 4, 6))
+	must(t, watched.SyncIn(t, j, 90, 4, 6))
 	m, err := j.EditLogManifest(0, true)
 	must(t, err)
 	if m.String() != "[[1,3], [4,6]] CommittedTxId: 6" {
@@ -80,7 +58,7 @@ func TestSync_OnlyCommitted(t *testing.T) {
 	// Other nodes may not be formatted yet after a NameNode's format.
 	j = openJournal(t, newEnv(vfs.NewMem(), noFetch))
 	must(t, j.Format(formatRequest()))
-	if err := syncIn(t, j, 9, 1, 9); !errors.Is(err, journal.ErrNotCommitted) {
+	if err := watched.SyncIn(t, j, 9, 1, 9); !errors.Is(err, journal.ErrNotCommitted) {
 		t.Errorf("formatted by a NameNode: %v", err)
 	}
 }
@@ -100,17 +78,17 @@ func TestSync_WithActiveWriter(t *testing.T) {
 	j, w := written(t, env) // 1-3 finalized, 4 open with 4-8
 	w.Committed = 20
 	must(t, j.Heartbeat(w.Info()))
-	if err := syncIn(t, j, 90, 4, 8); !errors.Is(err, fetch.ErrSyncSkipped) {
+	if err := watched.SyncIn(t, j, 90, 4, 8); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("the open one: %v", err)
 	}
-	if err := syncIn(t, j, 90, 9, 12); !errors.Is(err, fetch.ErrSyncSkipped) {
+	if err := watched.SyncIn(t, j, 90, 9, 12); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("after the open one: %v", err)
 	}
 	must(t, j.Write(w.Info(), writes(4, 9, 10))) // and then this node was away
 	must(t, j.StartLogSegment(w.Info(), 16, layout))
 	must(t, j.Write(w.Info(), writes(16, 16, 17)))
-	must(t, syncIn(t, j, 90, 4, 12)) // 11 and 12 were finalized without it
-	must(t, syncIn(t, j, 90, 13, 15))
+	must(t, watched.SyncIn(t, j, 90, 4, 12)) // 11 and 12 were finalized without it
+	must(t, watched.SyncIn(t, j, 90, 13, 15))
 	must(t, j.Write(w.Info(), writes(16, 18, 19)))
 	m, err := j.EditLogManifest(0, true)
 	must(t, err)
@@ -146,11 +124,11 @@ func TestSync_Outdated(t *testing.T) {
 	}
 	w.Committed = 12
 	must(t, j.StartLogSegment(w.Info(), 13, layout))
-	purged := verifiedDownload(t, j, 9, 9)
+	purged := watched.VerifiedDownload(t, j, 9, 9)
 	must(t, j.PurgeLogsOlderThan(w.Info(), 10))
 	refused("purged", purged)
 
-	discarded := verifiedDownload(t, j, 10, 12)
+	discarded := watched.VerifiedDownload(t, j, 10, 12)
 	must(t, j.DiscardSegments(10))
 	w = newWriter(t, j, 2)
 	w.Committed = 15 // 10 to 12 were written again while this node missed them
@@ -202,8 +180,8 @@ func TestDropMissing(t *testing.T) {
 		t.Errorf("plan %+v, %v", plan, err)
 	}
 	w = wantAbstains(t, j, journal.Missing)
-	must(t, syncIn(t, j, storage.InvalidTxID, 1, 3))
-	must(t, syncIn(t, j, storage.InvalidTxID, 4, 8))
+	must(t, watched.SyncIn(t, j, storage.InvalidTxID, 1, 3))
+	must(t, watched.SyncIn(t, j, storage.InvalidTxID, 4, 8))
 	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8})
 	if s := j.Snapshot(); len(s.Segments) != 2 || s.Highest != 8 || s.HighestIn != 4 {
 		t.Errorf("segments %v, highest txid %d in %d", s.Segments, s.Highest, s.HighestIn)
@@ -222,7 +200,7 @@ func TestSync_DoesNotBlockWriter(t *testing.T) {
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 	w.Committed = 20
 	must(t, j.StartLogSegment(w.Info(), 21, layout))
-	d := verifiedDownload(t, j, 9, 12)
+	d := watched.VerifiedDownload(t, j, 9, 12)
 	g.Armed.Store(true)
 	done := make(chan error, 1)
 	go func() {
@@ -263,7 +241,7 @@ func TestSync_AfterARollback(t *testing.T) {
 		w.Committed = 6
 		must(t, j.Heartbeat(w.Info()))
 		plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}, {First: 5, Last: 6}}}})
-		if err != nil || len(plan.Fetch) != 1 || plan.Fetch[0].First != 5 || syncIn(t, j, 0, 5, 6) != nil {
+		if err != nil || len(plan.Fetch) != 1 || plan.Fetch[0].First != 5 || watched.SyncIn(t, j, 0, 5, 6) != nil {
 			t.Errorf("%s: %+v, %v", name, plan, err)
 		}
 	}
@@ -293,11 +271,11 @@ func TestSync_Bounds(t *testing.T) {
 	w := &writer{Epoch: 1, Committed: 30}
 	must(t, j.StartLogSegment(w.Info(), 20, layout))
 	must(t, j.PurgeLogsOlderThan(w.Info(), 3))
-	if err := syncIn(t, j, storage.InvalidTxID, 10, 20); !errors.Is(err, fetch.ErrSyncSkipped) || !strings.Contains(err.Error(), "has segment 20 open") {
+	if err := watched.SyncIn(t, j, storage.InvalidTxID, 10, 20); !errors.Is(err, fetch.ErrSyncSkipped) || !strings.Contains(err.Error(), "has segment 20 open") {
 		t.Errorf("up to the open segment: %v", err)
 	}
-	first := verifiedDownload(t, j, 1, 3)
-	for _, downloads := range [][]*fetch.Download{{first}, {first, verifiedDownload(t, j, 4, 6)}} {
+	first := watched.VerifiedDownload(t, j, 1, 3)
+	for _, downloads := range [][]*fetch.Download{{first}, {first, watched.VerifiedDownload(t, j, 4, 6)}} {
 		_, err := j.PromoteSynced(downloads, storage.InvalidTxID)
 		must(t, err)
 	}
@@ -312,7 +290,7 @@ func TestFetchedSegmentCausesNoMiss(t *testing.T) {
 	w.Committed = 12
 	must(t, j.StartLogSegment(w.Info(), 13, layout))
 	must(t, j.Write(w.Info(), writes(13, 13, 15)))
-	must(t, syncIn(t, j, storage.InvalidTxID, 4, 12))
+	must(t, watched.SyncIn(t, j, storage.InvalidTxID, 4, 12))
 	wantEdits(t, j, 13, 100, 15)
 }
 
@@ -322,7 +300,7 @@ func TestReadIntoFetchedSegmentIsCacheMiss(t *testing.T) {
 	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
 	w.Committed = 9
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	must(t, syncIn(t, j, storage.InvalidTxID, 9, 9))
+	must(t, watched.SyncIn(t, j, storage.InvalidTxID, 9, 9))
 	wantEdits(t, j, 7, 2, 8)
 	wantNoEdits(t, j, 7, javaerr.CacheMiss, "more is finalized")
 }

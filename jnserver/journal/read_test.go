@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/watched"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
 	"gojn/storage/vfs"
@@ -15,10 +16,10 @@ import (
 // TestWhichSegmentsAreScrubbed: a finalized segment is verified after it is served and by Scrub, unless it is already
 // known to be damaged. An in-progress segment is skipped.
 func TestWhichSegmentsAreScrubbed(t *testing.T) {
-	n := newWatchedNode(t)
+	n := watched.New(t)
 	serve := func(firsts ...storage.TxID) {
 		for _, first := range firsts {
-			r, err := n.j.OpenCopy(first)
+			r, err := n.J.OpenCopy(first)
 			must(t, err)
 			must(t, r.File.Close())
 		}
@@ -26,30 +27,30 @@ func TestWhichSegmentsAreScrubbed(t *testing.T) {
 	want := func(files string, bad int, read func() error) {
 		t.Helper()
 		var opened []string
-		n.hook = func(op vfs.Op) error {
+		n.Hook = func(op vfs.Op) error {
 			if name, ok := strings.CutPrefix(op.Path, currentDir+"edits"); ok && op.Kind == "open" {
 				opened = append(opened, journaltest.ShortNames(name))
 			}
 			return nil
 		}
 		must(t, read())
-		if n.hook = nil; fmt.Sprint(opened) != files || len(n.j.Snapshot().Bad) != bad {
-			t.Errorf("it has read %v, want %s; bad are %v", opened, files, n.j.Snapshot().Bad)
+		if n.Hook = nil; fmt.Sprint(opened) != files || len(n.J.Snapshot().Bad) != bad {
+			t.Errorf("it has read %v, want %s; bad are %v", opened, files, n.J.Snapshot().Bad)
 		}
 	}
-	check := func() error { return n.j.CheckServed(t.Context()) }
+	check := func() error { return n.J.CheckServed(t.Context()) }
 	scrub := func() (err error) {
-		for _, seg := range n.j.Snapshot().Segments {
-			err = errors.Join(err, n.j.Scrub(seg, func(int) bool { return true }))
+		for _, seg := range n.J.Snapshot().Segments {
+			err = errors.Join(err, n.J.Scrub(seg, func(int) bool { return true }))
 		}
 		return err
 	}
-	flip(t, n.mem, finalPath(1, 3), 20)
-	flip(t, n.mem, finalPath(4, 6), 20)
-	n.open(10, 12)
+	flip(t, n.Mem, watched.FinalPath(1, 3), 20)
+	flip(t, n.Mem, watched.FinalPath(4, 6), 20)
+	n.Open(10, 12)
 	serve(1, 10)
-	n.finalize(10, 12)
-	n.open(13, 13)
+	n.Finalize(10, 12)
+	n.Open(13, 13)
 	want("[_1-3]", 1, check)
 	serve(1, 7)
 	want("[_7-9]", 1, check)
@@ -58,49 +59,49 @@ func TestWhichSegmentsAreScrubbed(t *testing.T) {
 
 // TestRepairedEpochFileIsReloaded: a query rereads an epoch file that was unreadable before.
 func TestRepairedEpochFileIsReloaded(t *testing.T) {
-	n := newWatchedNode(t)
-	writeTo(t, n.mem, currentDir+"last-promised-epoch", []byte("x"))
-	n.restart()
-	if _, err := n.j.LastPromisedEpoch(); err == nil || n.j.Holder(7).Origin != nil {
-		t.Fatalf("the epochs are not known: %v, %+v", err, n.j.Holder(7).Origin)
+	n := watched.New(t)
+	writeTo(t, n.Mem, currentDir+"last-promised-epoch", []byte("x"))
+	n.Restart()
+	if _, err := n.J.LastPromisedEpoch(); err == nil || n.J.Holder(7).Origin != nil {
+		t.Fatalf("the epochs are not known: %v, %+v", err, n.J.Holder(7).Origin)
 	}
-	writeTo(t, n.mem, currentDir+"last-promised-epoch", []byte("5\n"))
-	if epoch, err := n.j.LastPromisedEpoch(); err != nil || epoch != 5 {
+	writeTo(t, n.Mem, currentDir+"last-promised-epoch", []byte("5\n"))
+	if epoch, err := n.J.LastPromisedEpoch(); err != nil || epoch != 5 {
 		t.Errorf("%d, %v", epoch, err)
 	}
 }
 
 // TestPurgeKeepsKnownDamage: a damaged segment that survives a purge is still marked as damaged.
 func TestPurgeKeepsKnownDamage(t *testing.T) {
-	n := newWatchedNode(t)
-	flip(t, n.mem, finalPath(4, 6), 20)
-	must(t, n.j.Scrub(n.j.Snapshot().Segments[1], func(int) bool { return true }))
-	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 5))
-	wantBad(t, n.j, finalPath(4, 6), journal.Damaged)
+	n := watched.New(t)
+	flip(t, n.Mem, watched.FinalPath(4, 6), 20)
+	must(t, n.J.Scrub(n.J.Snapshot().Segments[1], func(int) bool { return true }))
+	must(t, n.J.PurgeLogsOlderThan(n.W.Info(), 5))
+	wantBad(t, n.J, watched.FinalPath(4, 6), journal.Damaged)
 }
 
 // TestServedIsBounded: the set of served segments stays bounded if CheckServed is not called.
 func TestServedIsBounded(t *testing.T) {
 	const most = 4096
-	n := newWatchedNode(t)
-	must(t, n.j.Close())
+	n := watched.New(t)
+	must(t, n.J.Close())
 	for first := storage.TxID(10); first <= 10+most; first++ {
-		n.put(first, first)
+		n.Put(first, first)
 	}
-	n.restart()
+	n.Restart()
 	for first := storage.TxID(10); first <= 10+most; first++ {
-		r, err := n.j.OpenSegment(first, false)
+		r, err := n.J.OpenSegment(first, false)
 		must(t, err)
 		must(t, r.File.Close())
 	}
 	remembered := 0
-	n.hook = func(op vfs.Op) error {
+	n.Hook = func(op vfs.Op) error {
 		if op.Kind == "open" && strings.HasPrefix(op.Path, currentDir+"edits") {
 			remembered++
 		}
 		return nil
 	}
-	if must(t, n.j.CheckServed(t.Context())); remembered != most {
+	if must(t, n.J.CheckServed(t.Context())); remembered != most {
 		t.Errorf("%d are remembered", remembered)
 	}
 }

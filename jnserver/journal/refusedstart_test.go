@@ -8,6 +8,7 @@ import (
 
 	"gojn/internal/core/journal/coretest"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/watched"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
@@ -54,7 +55,7 @@ func TestSync_OverEmptyInProgressSegment(t *testing.T) {
 			t.Fatalf("written %t: %+v, %v", written, plan, err)
 		}
 		if !written {
-			must(t, syncIn(t, j, 8, 1, 8))
+			must(t, watched.SyncIn(t, j, 8, 1, 8))
 		}
 	}
 }

@@ -44,9 +44,9 @@ const (
 var roots = []string{"internal/core", extensions, quorum, copyset, fsck, backup, diagnose, remedy, change, authorize, access, ldapgroups}
 
 var parts = []part{
-	{dir: journal, testedIn: []string{journal, repair, whole}, statements: true},
+	{dir: journal, testedIn: []string{journal, adopt, repair, whole}, statements: true},
 	{dir: storage, testedIn: []string{storage, journal, fetch, adopt, formatcopy, fulldisk, offline, extensions, repair, whole}, statements: true},
-	{dir: fetch, testedIn: []string{fetch, offline, extensions, repair, whole}},
+	{dir: fetch, testedIn: []string{fetch, adopt, offline, extensions, repair, whole}},
 	{dir: formatcopy, testedIn: []string{formatcopy, extensions, repair, whole}},
 	{dir: fulldisk, testedIn: []string{fulldisk, repair, whole}},
 	{dir: adopt, testedIn: []string{adopt, extensions, repair, whole, fsck}},

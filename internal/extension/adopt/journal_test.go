@@ -1,4 +1,4 @@
-package journal_test
+package adopt_test
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/watched"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
@@ -52,36 +53,36 @@ func TestDirectoryIsCopiedIn(t *testing.T) {
 		if opensAt == 1 || opensAt == 2 {
 			continue // VERSION is not whole yet
 		}
-		n := newWatchedNode(t)
-		must(t, n.j.Close())
-		must(t, n.mem.RemoveAll(journalRoot))
+		n := watched.New(t)
+		must(t, n.J.Close())
+		must(t, n.Mem.RemoveAll(journalRoot))
 		if opensAt == formatted {
-			n.j = openJournal(t, n.env)
-			must(t, n.j.Format(formatRequest()))
+			n.J = openJournal(t, n.Env)
+			must(t, n.J.Format(formatRequest()))
 		}
-		must(t, n.mem.MkdirAll(currentDir+"paxos", 0o755))
+		must(t, n.Mem.MkdirAll(currentDir+"paxos", 0o755))
 		step := 0
 		for _, name := range order {
-			f, err := n.mem.OpenFile(currentDir+name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+			f, err := n.Mem.OpenFile(currentDir+name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 			must(t, err)
 			for _, size := range []int{0, min(len(files[name])/2, 8+frameLen+5), len(files[name])} { // through one descriptor, as cp
 				_, err := f.WriteAt(files[name][:size], 0)
 				must(t, err)
 				if step++; step == opensAt {
-					n.j = openJournal(t, n.env)
+					n.J = openJournal(t, n.Env)
 				}
 				if step >= opensAt && opensAt != formatted || step > 3 {
-					n.tick(40)
+					n.Tick(40)
 				}
 			}
 			must(t, f.Close())
 		}
-		if end, err := endOfRecovery(n.j, 2); err == nil && end != 8 {
+		if end, err := endOfRecovery(n.J, 2); err == nil && end != 8 {
 			t.Errorf("opened at step %d: it votes, with the edits up to txid %d", opensAt, end)
 		}
-		n.restart()
-		if end, err := endOfRecovery(n.j, 3); err != nil || end != 8 {
-			t.Errorf("opened at step %d: after a restart it has the edits up to txid %d, %v: %s", opensAt, end, err, names(t, n.mem, currentDir))
+		n.Restart()
+		if end, err := endOfRecovery(n.J, 3); err != nil || end != 8 {
+			t.Errorf("opened at step %d: after a restart it has the edits up to txid %d, %v: %s", opensAt, end, err, names(t, n.Mem, currentDir))
 		}
 	}
 }
@@ -91,21 +92,21 @@ func TestDirectoryIsCopiedIn(t *testing.T) {
 // never overwrites the file.
 func TestNewerWaitingFileBlocksVote(t *testing.T) {
 	path := currentDir + storage.InProgressName(10)
-	for name, ends := range map[string]func(n *watchedNode){
-		"removed":         func(n *watchedNode) { must(t, n.mem.Remove(path)); n.tick(1) },
-		"a later segment": func(n *watchedNode) { n.w.Committed = 12; n.open(13, 13) },
+	for name, ends := range map[string]func(n *watched.Node){
+		"removed":         func(n *watched.Node) { must(t, n.Mem.Remove(path)); n.Tick(1) },
+		"a later segment": func(n *watched.Node) { n.W.Committed = 12; n.Open(13, 13) },
 	} {
-		n := newWatchedNode(t)
-		writeTo(t, n.mem, path, segmentFile(10, 12))
-		_, err := endOfRecovery(n.j, 2)
+		n := watched.New(t)
+		writeTo(t, n.Mem, path, segmentFile(10, 12))
+		_, err := endOfRecovery(n.J, 2)
 		wantError(t, err, javaerr.IOException, path+" was put in while this node runs")
-		wantError(t, n.j.VoteError(), javaerr.IOException, "restart this node if the file is to be used")
-		wantError(t, n.j.StartLogSegment(n.w.Info(), 10, layout), javaerr.IllegalState, "was put in")
-		if !bytes.Equal(readFrom(t, n.mem, path), segmentFile(10, 12)) {
+		wantError(t, n.J.VoteError(), javaerr.IOException, "restart this node if the file is to be used")
+		wantError(t, n.J.StartLogSegment(n.W.Info(), 10, layout), javaerr.IllegalState, "was put in")
+		if !bytes.Equal(readFrom(t, n.Mem, path), segmentFile(10, 12)) {
 			t.Error("the file has changed")
 		}
-		if ends(n); n.j.VoteError() != nil {
-			t.Errorf("%s: %v", name, n.j.VoteError())
+		if ends(n); n.J.VoteError() != nil {
+			t.Errorf("%s: %v", name, n.J.VoteError())
 		}
 	}
 }
@@ -114,17 +115,17 @@ func TestNewerWaitingFileBlocksVote(t *testing.T) {
 // different writer epoch was also copied in. It votes again once an operator restores the file or a NameNode starts a
 // segment. With its own epochs, it keeps voting.
 func TestCopiedEpochsWithRejectedFileBlockVote(t *testing.T) {
-	putEpochs := func(n *watchedNode) {
-		writeTo(t, n.mem, currentDir+"last-promised-epoch", []byte("5\n"))
-		writeTo(t, n.mem, currentDir+"last-writer-epoch", []byte("5\n"))
+	putEpochs := func(n *watched.Node) {
+		writeTo(t, n.Mem, currentDir+"last-promised-epoch", []byte("5\n"))
+		writeTo(t, n.Mem, currentDir+"last-writer-epoch", []byte("5\n"))
 	}
-	reject := func(n *watchedNode) { n.put(10, 30); n.tick(1); n.wantEvents("rejected edits_10-30") }
-	kill := func(n *watchedNode) { n.mem = everything(n.mem); n.j = openJournal(t, newEnv(n.mem, noFetch)) }
-	takeOver := func(n *watchedNode) { n.w = &writer{Epoch: 6}; n.open(31, 31) }
-	decide := func(n *watchedNode) {
-		must(t, n.mem.Rename(finalPath(10, 30)+storage.SuffixRejected, finalPath(10, 30)))
+	reject := func(n *watched.Node) { n.Put(10, 30); n.Tick(1); n.WantEvents("rejected edits_10-30") }
+	kill := func(n *watched.Node) { n.Mem = everything(n.Mem); n.J = openJournal(t, newEnv(n.Mem, noFetch)) }
+	takeOver := func(n *watched.Node) { n.W = &writer{Epoch: 6}; n.Open(31, 31) }
+	decide := func(n *watched.Node) {
+		must(t, n.Mem.Rename(watched.FinalPath(10, 30)+storage.SuffixRejected, watched.FinalPath(10, 30)))
 	}
-	type steps = []func(*watchedNode)
+	type steps = []func(*watched.Node)
 	for name, tt := range map[string]struct {
 		steps
 		end storage.TxID // 0: it does not vote
@@ -137,13 +138,13 @@ func TestCopiedEpochsWithRejectedFileBlockVote(t *testing.T) {
 		"and a writer":               {steps{reject, putEpochs, kill, takeOver, kill}, 31},
 		"and an operator's decision": {steps{reject, putEpochs, decide, kill}, 30},
 	} {
-		n := newWatchedNode(t)
-		n.open(10, 20)
+		n := watched.New(t)
+		n.Open(10, 20)
 		for _, step := range tt.steps {
 			step(n)
 		}
-		end, err := endOfRecovery(n.j, 7)
-		if end != tt.end || tt.end == 0 && (err == nil || !strings.Contains(err.Error(), "the epoch files were copied in by hand together with "+finalPath(10, 30))) {
+		end, err := endOfRecovery(n.J, 7)
+		if end != tt.end || tt.end == 0 && (err == nil || !strings.Contains(err.Error(), "the epoch files were copied in by hand together with "+watched.FinalPath(10, 30))) {
 			t.Errorf("%s: it has the edits up to txid %d, %v", name, end, err)
 		}
 	}
@@ -153,21 +154,21 @@ func TestCopiedEpochsWithRejectedFileBlockVote(t *testing.T) {
 // across a restart and does not vote with the older writer epoch. It votes again once a NameNode starts a segment or an
 // operator resolves the conflict.
 func TestOlderEpochsAreNotTrusted(t *testing.T) {
-	put := func(name, epoch string) func(*watchedNode) {
-		return func(n *watchedNode) { writeTo(t, n.mem, currentDir+name, []byte(epoch+"\n")) }
+	put := func(name, epoch string) func(*watched.Node) {
+		return func(n *watched.Node) { writeTo(t, n.Mem, currentDir+name, []byte(epoch+"\n")) }
 	}
 	promise, older, own := put("last-promised-epoch", "1"), put("last-writer-epoch", "1"), put("last-writer-epoch", "3")
-	inspect := func(n *watchedNode) { n.j.Inspect(journal.Trial{}, func() {}) }
-	kill := func(n *watchedNode) { n.mem = everything(n.mem); n.j = openJournal(t, newEnv(n.mem, noFetch)) }
-	roll := func(n *watchedNode) { n.open(21, 21) }
-	forget := func(n *watchedNode) { must(t, n.mem.Remove(currentDir+"gojn.refused")) }
-	type steps = []func(*watchedNode)
+	inspect := func(n *watched.Node) { n.J.Inspect(journal.Trial{}, func() {}) }
+	kill := func(n *watched.Node) { n.Mem = everything(n.Mem); n.J = openJournal(t, newEnv(n.Mem, noFetch)) }
+	roll := func(n *watched.Node) { n.Open(21, 21) }
+	forget := func(n *watched.Node) { must(t, n.Mem.Remove(currentDir+"gojn.refused")) }
+	type steps = []func(*watched.Node)
 	for name, tt := range map[string]struct {
 		steps
 		writer storage.Epoch // 0: it does not vote
 	}{
 		"the promise alone":        {steps{promise, inspect, kill}, 3},
-		"a stop":                   {steps{promise, older, (*watchedNode).restart}, 0},
+		"a stop":                   {steps{promise, older, (*watched.Node).Restart}, 0},
 		"a kill":                   {steps{older, inspect, promise, inspect, kill, kill}, 0},
 		"no restart":               {steps{promise, older, inspect}, 3},
 		"a roll before a restart":  {steps{promise, older, inspect, roll, kill}, 3},
@@ -175,13 +176,13 @@ func TestOlderEpochsAreNotTrusted(t *testing.T) {
 		"the own epoch is back":    {steps{older, inspect, own, kill}, 3},
 		"the older one is to stay": {steps{older, inspect, forget, kill}, 1},
 	} {
-		n := newWatchedNode(t)
-		n.w = &writer{Epoch: 3}
-		n.open(10, 20)
+		n := watched.New(t)
+		n.W = &writer{Epoch: 3}
+		n.Open(10, 20)
 		for _, step := range tt.steps {
 			step(n)
 		}
-		s := n.j.Snapshot()
+		s := n.J.Snapshot()
 		if s.Promised != 3 || s.Votes() != (tt.writer != 0) || s.Votes() && s.Writer != tt.writer {
 			t.Errorf("%s: promised %d, writer %d, %v", name, s.Promised, s.Writer, s.PutIn)
 		}
@@ -253,27 +254,27 @@ func TestDirectoryEmptiedWhileRunning(t *testing.T) {
 // segment only if their edits match. A shorter file also needs proof that the segment ends there.
 func TestFinalizedAndInProgressFileAtStartup(t *testing.T) {
 	for name, tt := range map[string]struct {
-		put      func(n *watchedNode)
+		put      func(n *watched.Node)
 		manifest string // after 1-9
 		file     string
 	}{
-		"longer":                   {func(n *watchedNode) { n.put(10, 25) }, " [10,25]", "edits_inprogress_10.stale"},
-		"shorter":                  {func(n *watchedNode) { n.put(10, 19) }, " [10,20]", "edits_10-19.rejected"},
-		"shorter, before the next": {func(n *watchedNode) { n.put(10, 19); n.put(20, 22) }, " [10,19] [20,22]", "edits_inprogress_10.stale"},
-		"with other edits": {func(n *watchedNode) {
-			writeTo(t, n.mem, finalPath(10, 25), slices.Concat(segmentFile(10, 10), frameWith(11, "else"), frames(12, 25)))
+		"longer":                   {func(n *watched.Node) { n.Put(10, 25) }, " [10,25]", "edits_inprogress_10.stale"},
+		"shorter":                  {func(n *watched.Node) { n.Put(10, 19) }, " [10,20]", "edits_10-19.rejected"},
+		"shorter, before the next": {func(n *watched.Node) { n.Put(10, 19); n.Put(20, 22) }, " [10,19] [20,22]", "edits_inprogress_10.stale"},
+		"with other edits": {func(n *watched.Node) {
+			writeTo(t, n.Mem, watched.FinalPath(10, 25), slices.Concat(segmentFile(10, 10), frameWith(11, "else"), frames(12, 25)))
 		}, " [10,25]", "edits_inprogress_10"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := newWatchedNode(t)
-			n.open(10, 20)
-			must(t, n.j.Close())
+			n := watched.New(t)
+			n.Open(10, 20)
+			must(t, n.J.Close())
 			tt.put(n)
-			n.restart()
-			n.wantManifest("[1,3] [4,6] [7,9]" + tt.manifest)
-			n.wantFile(tt.file)
-			if _, err := endOfRecovery(n.j, 2); (err != nil) != (name == "with other edits") || (err != nil) != (len(n.j.Snapshot().Disputes) == 1) {
-				t.Errorf("a recovery: %v; disputed are %v", err, n.j.Snapshot().Disputes)
+			n.Restart()
+			n.WantManifest("[1,3] [4,6] [7,9]" + tt.manifest)
+			n.WantFile(tt.file)
+			if _, err := endOfRecovery(n.J, 2); (err != nil) != (name == "with other edits") || (err != nil) != (len(n.J.Snapshot().Disputes) == 1) {
+				t.Errorf("a recovery: %v; disputed are %v", err, n.J.Snapshot().Disputes)
 			}
 		})
 	}
@@ -282,11 +283,11 @@ func TestFinalizedAndInProgressFileAtStartup(t *testing.T) {
 // TestWaitingFileIsDiscarded: the rollback of a rolling upgrade also discards unadopted files, which would otherwise be
 // used after a restart.
 func TestWaitingFileIsDiscarded(t *testing.T) {
-	n := newWatchedNode(t)
-	n.put(10, 12)
-	must(t, n.j.DiscardSegments(7))
-	n.restart()
-	n.wantManifest("[1,3] [4,6]")
+	n := watched.New(t)
+	n.Put(10, 12)
+	must(t, n.J.DiscardSegments(7))
+	n.Restart()
+	n.WantManifest("[1,3] [4,6]")
 }
 
 // TestAlterationsAreReported: every rename, truncation, or removal of a file with edits is reported with its reason.
@@ -305,7 +306,7 @@ func TestAlterationsAreReported(t *testing.T) {
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 7, InProgress: true}, "x"))
 	w.Committed = 9
 	must(t, j.Heartbeat(w.Info()))
-	must(t, syncIn(t, j, 0, 4, 7))
+	must(t, watched.SyncIn(t, j, 0, 4, 7))
 	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
 	must(t, j.DiscardSegments(4))
 	want := []string{
@@ -327,24 +328,24 @@ func TestAlterationsAreReported(t *testing.T) {
 // TestOlderAndRejectedFilesAllowVote: a node keeps voting despite a rejected file, or an unadopted file that is no
 // newer than its segments. If gojn.refused is corrupt, the node stops voting until a NameNode starts a segment.
 func TestOlderAndRejectedFilesAllowVote(t *testing.T) {
-	n := newWatchedNode(t)
+	n := watched.New(t)
 	want := func(what string, votes bool) {
 		t.Helper()
-		if n.tick(5); n.j.Snapshot().Votes() != votes {
-			t.Fatalf("%s: %v", what, n.j.VoteError())
+		if n.Tick(5); n.J.Snapshot().Votes() != votes {
+			t.Fatalf("%s: %v", what, n.J.VoteError())
 		}
 	}
-	writeTo(t, n.mem, currentDir+storage.InProgressName(7), segmentFile(7, 8))
+	writeTo(t, n.Mem, currentDir+storage.InProgressName(7), segmentFile(7, 8))
 	want("a file waits", true)
-	must(t, n.mem.Remove(currentDir+storage.InProgressName(7)))
-	n.put(7, 8)
+	must(t, n.Mem.Remove(currentDir+storage.InProgressName(7)))
+	n.Put(7, 8)
 	want("a file is rejected", true)
-	must(t, n.j.Close())
-	writeTo(t, n.mem, currentDir+"gojn.refused", []byte("x"))
-	n.restart()
+	must(t, n.J.Close())
+	writeTo(t, n.Mem, currentDir+"gojn.refused", []byte("x"))
+	n.Restart()
 	want("its record is damaged", false)
-	n.w.Epoch++
-	n.open(10, 10)
+	n.W.Epoch++
+	n.Open(10, 10)
 	want("a writer has come", true)
 }
 
@@ -378,7 +379,7 @@ func TestRestoredSegmentIsSynced(t *testing.T) {
 		_, err = j.PrepareRecovery(w.Info(), 4)
 		must(t, err)
 		must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-		if got := readFrom(t, mem.CrashClone(nil), finalPath(4, 8)); !bytes.HasPrefix(got, segmentFile(4, 8)) {
+		if got := readFrom(t, mem.CrashClone(nil), watched.FinalPath(4, 8)); !bytes.HasPrefix(got, segmentFile(4, 8)) {
 			t.Errorf("%s: after a power cut the finalized segment has %d bytes", how, len(got))
 		}
 	}

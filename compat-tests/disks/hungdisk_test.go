@@ -1,4 +1,4 @@
-package corruption
+package disks
 
 import (
 	"errors"
@@ -14,6 +14,7 @@ import (
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/oracle"
 	"gojn/compat-tests/internal/smalldisk"
+	"gojn/compat-tests/internal/successor"
 	"gojn/compat-tests/internal/wire"
 	"gojn/compat-tests/internal/workload"
 )
@@ -25,34 +26,34 @@ const slowNodeDelay = 300 * time.Millisecond
 const droppedDir = "/dropped"
 
 // addProxyForB routes all calls to node B through a proxy that can delay the responses.
-func addProxyForB(c *damagedCluster) {
+func addProxyForB(c *successor.Cluster) {
 	c.T.Helper()
-	c.front = must(c.Nodes[nodeset.NodeB].Front())(c.T)
-	c.T.Cleanup(func() { check(c.T, c.front.Close()) })
+	c.Front = must(c.Nodes[nodeset.NodeB].Front())(c.T)
+	c.T.Cleanup(func() { check(c.T, c.Front.Close()) })
 }
 
 // addProxyForBAndDiskForC puts node B behind a proxy and gives node C its own file system, which can be frozen.
-func addProxyForBAndDiskForC(c *damagedCluster) {
+func addProxyForBAndDiskForC(c *successor.Cluster) {
 	c.T.Helper()
 	addProxyForB(c)
-	c.disk = smalldisk.New(c.T, "ext4")
-	c.Nodes[nodeset.NodeC].Edits = filepath.Join(c.disk.Dir, "edits")
+	c.Disk = smalldisk.New(c.T, "ext4")
+	c.Nodes[nodeset.NodeC].Edits = filepath.Join(c.Disk.Dir, "edits")
 }
 
 // writeToCOnly makes the writer send the transaction that creates droppedDir, and returns its txid. It kills A, B,
 // and the writer after C has stored the transaction and before A and B have read it.
-func (c *damagedCluster) writeToCOnly() int64 {
+func writeToCOnly(c *successor.Cluster) int64 {
 	c.T.Helper()
-	last := must(c.writer.LastTxID())(c.T)
+	last := must(c.Writer.LastTxID())(c.T)
 	c.AwaitWritten(last, c.All()...)
-	client := must(workload.Connect(c.writer.RPC))(c.T)
+	client := must(workload.Connect(c.Writer.RPC))(c.T)
 	defer client.Close()
 	check(c.T, c.Nodes[nodeset.NodeA].Pause(c.Ctx))
 	check(c.T, c.Nodes[nodeset.NodeB].Pause(c.Ctx))
 	answer := make(chan error, 1)
 	go func() { answer <- client.Mkdir(droppedDir, 0o755) }()
 	c.AwaitWritten(last+1, nodeset.NodeC)
-	c.writer.Kill()
+	c.Writer.Kill()
 	c.Kill(nodeset.NodeA, nodeset.NodeB)
 	if <-answer == nil {
 		c.T.Fatal("a transaction of one node was acknowledged: this shows nothing")
@@ -65,18 +66,18 @@ func (c *damagedCluster) writeToCOnly() int64 {
 // JournalNodes. Only C has the batch, and B responds slowly.
 func TestDiskHangsDuringPromise(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7 3.4.2"}
-	nameNodeScenario{prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
-		c.mkdirs(6)
-		c.writeToCOnly()
+	successor.Scenario{Prepare: addProxyForBAndDiskForC, Run: func(t *testing.T, c *successor.Cluster) {
+		c.Mkdirs(6)
+		writeToCOnly(c)
 		c.Start(nodeset.NodeA, nodeset.NodeB)
-		c.disk.Freeze()
-		check(t, c.next.Start(c.Ctx))
-		check(t, c.next.WaitState(c.Ctx, "standby"))
-		c.front.Delay(slowNodeDelay)
-		check(t, c.transition(c.next, "Active"))
-		c.mkdir(c.next, "/afterwards")
-		c.checkDirs(c.next, c.ackedDirs, droppedDir)
-	}}.runOnBothKinds(t, on)
+		c.Disk.Freeze()
+		check(t, c.Next.Start(c.Ctx))
+		check(t, c.Next.WaitState(c.Ctx, "standby"))
+		c.Front.Delay(slowNodeDelay)
+		check(t, c.Transition(c.Next, "Active"))
+		c.Mkdir(c.Next, "/afterwards")
+		c.CheckDirs(c.Next, c.AckedDirs, droppedDir)
+	}}.RunOnBothKinds(t, on)
 }
 
 // TestTailDuringHungWrite: a node whose disk hangs in a write does not tell a standby that there are no new
@@ -84,28 +85,28 @@ func TestDiskHangsDuringPromise(t *testing.T) {
 // graceful failover. C hangs, and B responds slowly.
 func TestTailDuringHungWrite(t *testing.T) {
 	on := harness.Releases{Long: "2.10.2 3.4.2"}
-	nameNodeScenario{keys: hacluster.ThrottledTailing, prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
-		check(t, c.next.Start(c.Ctx))
-		last := c.mkdirs(3)
+	successor.Scenario{Keys: hacluster.ThrottledTailing, Prepare: addProxyForBAndDiskForC, Run: func(t *testing.T, c *successor.Cluster) {
+		check(t, c.Next.Start(c.Ctx))
+		last := c.Mkdirs(3)
 		c.AwaitWritten(last, c.All()...)
-		check(t, c.next.WaitTxID(c.Ctx, last, hacluster.TailTimeout))
+		check(t, c.Next.WaitTxID(c.Ctx, last, hacluster.TailTimeout))
 
-		c.front.Delay(slowNodeDelay)
-		c.disk.Freeze()
-		if err := c.next.WaitTxID(c.Ctx, c.mkdirs(2), hacluster.TailTimeout); err != nil {
+		c.Front.Delay(slowNodeDelay)
+		c.Disk.Freeze()
+		if err := c.Next.WaitTxID(c.Ctx, c.Mkdirs(2), hacluster.TailTimeout); err != nil {
 			t.Errorf("in the open segment: %v", err)
 		}
-		c.roll()
-		if err := c.next.WaitTxID(c.Ctx, c.mkdirs(2), hacluster.TailTimeout); err != nil {
+		c.Roll()
+		if err := c.Next.WaitTxID(c.Ctx, c.Mkdirs(2), hacluster.TailTimeout); err != nil {
 			t.Errorf("after a roll: %v", err)
 		}
-		check(t, c.transition(c.writer, "Standby"))
-		check(t, c.transition(c.next, "Active"))
-		c.requireNextHasDirs(len(c.ackedDirs))
+		check(t, c.Transition(c.Writer, "Standby"))
+		check(t, c.Transition(c.Next, "Active"))
+		c.RequireNextHasDirs(len(c.AckedDirs))
 		if open := must(oracle.ReadSegment(c.InProgressPath(nodeset.NodeC, 1)))(t); open.Last != last {
 			t.Errorf("C has gone on from txid %d to %d: this shows nothing", last, open.Last)
 		}
-	}}.runOnBothKinds(t, on)
+	}}.RunOnBothKinds(t, on)
 }
 
 // TestStandbySkipsDroppedEdit: a starting standby follows the new writer and never applies an edit that a
@@ -114,47 +115,47 @@ func TestTailDuringHungWrite(t *testing.T) {
 func TestStandbySkipsDroppedEdit(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	keys := hacluster.ThrottledTailing.With(hadoop.Properties{"dfs.journalnode.enable.sync": "false"})
-	nameNodeScenario{keys: keys, prepare: addProxyForB, run: func(t *testing.T, c *damagedCluster) {
-		c.mkdirs(5)
-		dropped := c.writeToCOnly()
+	successor.Scenario{Keys: keys, Prepare: addProxyForB, Run: func(t *testing.T, c *successor.Cluster) {
+		c.Mkdirs(5)
+		dropped := writeToCOnly(c)
 		c.Kill(nodeset.NodeC)
 		c.Start(nodeset.NodeA, nodeset.NodeB)
-		check(t, c.startActive(c.next))
+		check(t, c.StartActive(c.Next))
 		c.Await(func() error { // Otherwise a retried call would start the new segment on C.
-			if !strings.Contains(c.next.FullLog(), c.Nodes[nodeset.NodeC].RPC+" failed to write txns") {
+			if !strings.Contains(c.Next.FullLog(), c.Nodes[nodeset.NodeC].RPC+" failed to write txns") {
 				return errors.New("the new writer has not given up on C")
 			}
 			return nil
 		})
 		c.Start(nodeset.NodeC)
 		c.Await(func() error { // C learns of the new writer from a heartbeat, which only a write triggers.
-			c.mkdir(c.next, fmt.Sprint("/next", len(c.ackedDirs)))
-			if committed := c.committed(nodeset.NodeC); committed <= dropped {
+			c.Mkdir(c.Next, fmt.Sprint("/next", len(c.AckedDirs)))
+			if committed := committed(c, nodeset.NodeC); committed <= dropped {
 				return fmt.Errorf("C knows txid %d to be committed", committed)
 			}
 			return nil
 		})
 
-		c.front.Delay(slowNodeDelay)
-		standby := c.writer
+		c.Front.Delay(slowNodeDelay)
+		standby := c.Writer
 		err := standby.Start(c.Ctx)
 		if err == nil {
-			err = standby.WaitTxID(c.Ctx, c.mkdir(c.next, "/last"), hacluster.TailTimeout)
+			err = standby.WaitTxID(c.Ctx, c.Mkdir(c.Next, "/last"), hacluster.TailTimeout)
 		}
 		if err != nil {
-			t.Errorf("%s does not follow: %v; %s", standby.ID, err, lastError(standby.Process))
+			t.Errorf("%s does not follow: %v; %s", standby.ID, err, successor.LastError(standby.Process))
 		}
 		if standby.Running() {
-			c.checkDirs(standby, c.ackedDirs, droppedDir)
+			c.CheckDirs(standby, c.AckedDirs, droppedDir)
 		}
-	}}.runOnBothKinds(t, on, oneGojnTwoJava)
+	}}.RunOnBothKinds(t, on, successor.OneGojnTwoJava)
 }
 
 // committed returns the committed txid in a node's manifest of finalized segments.
-func (c *damagedCluster) committed(node int) int64 {
+func committed(c *successor.Cluster, node int) int64 {
 	c.T.Helper()
 	request := wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 1)
-	answer := must(wire.Parse(must(callNode(c.Set, node, "getEditLogManifest", request))(c.T)))(c.T)
+	answer := must(wire.Parse(must(successor.CallNode(c.Set, node, "getEditLogManifest", request))(c.T)))(c.T)
 	txid, _ := must(wire.Parse([]byte(answer.Text(1))))(c.T).Int(2)
 	return txid
 }

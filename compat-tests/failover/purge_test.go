@@ -1,4 +1,4 @@
-package corruption
+package failover
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/successor"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -24,19 +25,19 @@ func TestPurgeAfterRestart(t *testing.T) {
 		"dfs.namenode.num.extra.edits.retained": "0", // otherwise purges begin only after a million edits
 		"ipc.client.connection.maxidletime":     fmt.Sprint(nodeset.MaxIdle.Milliseconds()),
 	}
-	nameNodeScenario{control: &hadoop.Hadoop342, keys: keys, run: func(t *testing.T, c *damagedCluster) {
-		open := c.mkdirs(5) + 2
-		c.roll()
-		c.AwaitWritten(c.mkdirs(5), c.All()...)
+	successor.Scenario{Control: &hadoop.Hadoop342, Keys: keys, Run: func(t *testing.T, c *successor.Cluster) {
+		open := c.Mkdirs(5) + 2
+		c.Roll()
+		c.AwaitWritten(c.Mkdirs(5), c.All()...)
 		for _, n := range c.All() {
 			check(t, c.Nodes[n].Stop())
 			c.Start(n)
 		}
 
-		check(t, c.next.Start(c.Ctx))
+		check(t, c.Next.Start(c.Ctx))
 		for _, n := range c.All() {
 			nodetest.Poll(t, "the checkpoint leads to a purge", func() bool {
-				if c.isAllJava() {
+				if c.IsAllJava() {
 					_, err := os.Stat(c.InProgressPath(n, open) + ".stale")
 					return err == nil
 				}
@@ -45,13 +46,13 @@ func TestPurgeAfterRestart(t *testing.T) {
 			})
 		}
 
-		c.writer.Kill()
-		err := c.transition(c.next, "Active")
-		if !c.isAllJava() {
+		c.Writer.Kill()
+		err := c.Transition(c.Next, "Active")
+		if !c.IsAllJava() {
 			check(t, err)
-			c.requireNextHasDirs(len(c.ackedDirs))
+			c.RequireNextHasDirs(len(c.AckedDirs))
 		} else if !strings.Contains(fmt.Sprint(err), "Decided to synchronize log") {
 			t.Errorf("the takeover ends with %v", err)
 		}
-	}}.runOn(t, on)
+	}}.RunOn(t, on)
 }
