@@ -104,11 +104,13 @@ func (n *nameNode) active() *writer {
 // die kills the NameNode's process and reports whether it was running.
 func (n *nameNode) die() bool {
 	w := n.writer
-	if n.writer = nil; w == nil {
+	n.writer = nil
+	if w == nil {
 		return false
 	}
 	alive := w.ctx.Err() == nil
-	if w.end(); n.busy != nil {
+	w.end()
+	if n.busy != nil {
 		<-n.busy
 	}
 	return alive

@@ -120,16 +120,22 @@ func parseWords(c *cli.Context, args []string, takesPositional bool) (a argument
 		}
 		hasConfig = hasConfig || name == "--config"
 	}
+	err = a.setConf(c, generic, hasConfig)
+	return a, err
+}
+
+// setConf builds a.conf from Hadoop's generic options and from --config, which hasConfig says was given.
+func (a *arguments) setConf(c *cli.Context, generic []string, hasConfig bool) (err error) {
 	conf, rest, warnings := hadoopconf.ParseGenericOptions(generic)
 	if len(rest) > 0 {
-		return a, unknownArgument(c.Command, rest[0])
+		return unknownArgument(c.Command, rest[0])
 	}
 	for _, w := range warnings {
 		a.warnings = append(a.warnings, w.String())
 	}
 	for i, file := range conf.Files {
 		if conf.Files[i], err = localPath(file); err != nil {
-			return a, usageError(fmt.Sprintf("-conf %s: %v", file, err))
+			return usageError(fmt.Sprintf("-conf %s: %v", file, err))
 		}
 	}
 	a.conf = conf
@@ -138,7 +144,7 @@ func parseWords(c *cli.Context, args []string, takesPositional bool) (a argument
 	if hasConfig {
 		err = checkConfDir(a.conf.ConfDir)
 	}
-	return a, err
+	return err
 }
 
 func checkConfDir(dir string) error {

@@ -157,6 +157,13 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	}
 	_ = s.chain.removeOldTails(s.newestEdits()) // on failure, the next backup tries again
 	err = s.saveImages(ctx, continues)
+	s.judgeImage(err)
+	s.judgeEnd(lastAcked, known, asOf, readErr)
+	return err
+}
+
+// judgeImage records a problem if the saved edits have no fsimage. The caller reports saveErr itself.
+func (s *saver) judgeImage(saveErr error) {
 	switch {
 	case s.lastImage != nil:
 	case s.transfer != nil:
@@ -164,11 +171,16 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	case s.minImageTxID > 0 || len(s.damaged) > 0:
 		s.problemf("txid %d cannot be restored: the backup is corrupt; run a backup after the next checkpoint to save a new fsimage",
 			s.newestEdits().Last)
-	case err == nil:
+	case saveErr == nil:
 		s.problemf("txids %d-%d cannot be restored, because the backup has no fsimage for them: "+
 			"run a backup after the next checkpoint and edit log roll",
 			s.lastSegment.ContiguousFrom, s.lastSegment.Last)
 	}
+}
+
+// judgeEnd sets Result.UpTo if the backup has all edits that were acknowledged at the time asOf, and otherwise records why not. The
+// argument known tells whether lastAcked is certain, and readErr why the in-progress segment could not be read.
+func (s *saver) judgeEnd(lastAcked storage.TxID, known bool, asOf time.Time, readErr error) {
 	last := s.newestEdits().Last
 	aheadOfNodes := s.quorum.Count(func(n admin.Node) bool { return n.Last >= last }) == 0
 	switch {
@@ -188,7 +200,6 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	case known && s.lastImage != nil:
 		s.result.UpTo = asOf.UTC()
 	}
-	return err
 }
 
 const imagePendingMessage = "nothing can be restored until the fsimage is saved"
