@@ -34,8 +34,8 @@ for host in "${hosts[@]}"; do
 done
 expect "the format works" "*exit 0" follow m1 format
 await "the bootstrap works" "*exit 0" follow m2 bootstrap
-await "a NameNode becomes active, and status finds nothing wrong" "*3 of 3 nodes receive the active NameNode's edits*nn2 is standby*exit 0" \
-  follow m1 activate
+await "a NameNode becomes active, and status finds nothing wrong" \
+  "*3 of 3 nodes receive the active NameNode's edits*nn2 is standby*exit 0" follow m1 activate
 expect "the format refuses when it is repeated" "*exit 1" follow m1 format
 expect "and has erased nothing" "*exit 0" follow m1 activate
 verdict

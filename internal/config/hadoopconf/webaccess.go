@@ -17,7 +17,8 @@ var (
 	httpAuthType = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.type", Default: "simple", File: CoreDefault,
 		Doc: "`kerberos`: all endpoints except the probes require a ticket. Knox's " +
-			"`JWTRedirectAuthenticationHandler` is treated as `kerberos`. `multi-scheme`: see the two keys that begin with `hadoop.http.authentication.multi-scheme-auth-handler`. " +
+			"`JWTRedirectAuthenticationHandler` is treated as `kerberos`. `multi-scheme`: see the two keys that begin with " +
+			"`hadoop.http.authentication.multi-scheme-auth-handler`. " +
 			"`simple`: the node trusts the `user.name` in the URL. Before release 3.3 it needs " +
 			"`AuthenticationFilterInitializer` in `hadoop.http.filter.initializers`.",
 	}, value.Text)
