@@ -19,6 +19,13 @@ follow() {
   echo "exit $code"
 }
 
+# repeat <host> <block> repeats a block while a NameNode is still starting, as the page says.
+repeat() {
+  local output end=$((SECONDS + patience))
+  until output=$(follow "$@") && [[ $output == *'exit 0' || $SECONDS -ge $end ]]; do sleep 1; done
+  echo "$output"
+}
+
 make package ARCHES="$(dpkg --print-architecture)" >"$scratch/package.log"
 # shellcheck disable=SC2119 # the hosts need no more packages
 make_template
@@ -33,9 +40,9 @@ for host in "${hosts[@]}"; do
   expect "the node starts on $host" "*exit 0" follow "$host" journalnode
 done
 expect "the format works" "*exit 0" follow m1 format
-await "the bootstrap works" "*exit 0" follow m2 bootstrap
-await "a NameNode becomes active, and status finds nothing wrong" \
-  "*3 of 3 nodes receive the active NameNode's edits*nn2 is standby*exit 0" follow m1 activate
+expect "the bootstrap works" "*exit 0" repeat m2 bootstrap
+expect "a NameNode becomes active, and status finds nothing wrong" \
+  "*3 of 3 nodes receive the active NameNode's edits*nn2 is standby*exit 0" repeat m1 activate
 expect "the format refuses when it is repeated" "*exit 1" follow m1 format
 expect "and has erased nothing" "*exit 0" follow m1 activate
 verdict
