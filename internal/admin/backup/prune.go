@@ -72,9 +72,9 @@ var errPruned = errors.New("a concurrent backup --keep has just removed this ent
 func (c *chain) entryError(number int, file string, err error) error {
 	if filestore.IsDamage(err) && !errors.Is(err, context.Canceled) {
 		if names, failed := c.store.List(c.dir); failed != nil { // for example, the target was unmounted
-			err = filestore.AccessError{failed}
+			err = filestore.AccessError{Err: failed}
 		} else if latestStart(names).number > max(number, c.start.number) {
-			err = filestore.AccessError{errPruned}
+			err = filestore.AccessError{Err: errPruned}
 		}
 	}
 	return fmt.Errorf("entry %d: %s: %w", number, file, err)
