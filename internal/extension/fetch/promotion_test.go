@@ -175,7 +175,7 @@ func TestPromotion_SyncFails(t *testing.T) {
 // that file.
 func TestPromotion_CutShort(t *testing.T) {
 	short := st.Finalized(10, 11)
-	for file, want := range map[string]string{"unchanged": "<nil>", "away": "overlaps it", "changed": "has changed since"} {
+	for file, want := range map[string]string{"unchanged": "<nil>", "away": "overlaps the local segment", "changed": "has changed since"} {
 		disk := st.Formatted(t).Put(short, st.SegmentFile(10, 11)).Put(st.Finalized(13, 15), st.SegmentFile(13, 15))
 		d := dirtest.MustOpen(t, disk.Mem)
 		if file == "away" {

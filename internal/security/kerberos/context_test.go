@@ -42,12 +42,12 @@ func unwrapRefuses(t *testing.T, cipher string) {
 				t.Errorf("sealed %t: cut at %d", seal, i)
 			}
 		}
-		wantError(t, "the second first", unwrap(server, second), "came where")
+		wantError(t, "the second first", unwrap(server, second), "instead of")
 		if unwrap(client, first) == nil {
 			t.Error("sent back to its sender")
 		}
 		must(t, unwrap(server, first))
-		wantError(t, "repeated", unwrap(server, first), "came where")
+		wantError(t, "repeated", unwrap(server, first), "instead of")
 	}
 }
 
