@@ -20,7 +20,6 @@ const (
 )
 
 type (
-	failing   = journaltest.Fault
 	fakePeers = journaltest.Peers
 	fetchFunc = journaltest.FetchFunc
 	writer    = journaltest.Writer

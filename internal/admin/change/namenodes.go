@@ -189,19 +189,20 @@ func (g guide) restartStandbys() Advice {
 // awaitSafeMode waits for the NameNodes with the new list. A standby stays in safe mode until it has read the edits that deleted blocks,
 // so it may need a roll.
 func (g guide) awaitSafeMode() Advice {
-	for _, n := range g.nameNodesThat(func(n NameNode) bool { return n.SafeMode && n.List == NewList }) {
-		advice := because("NameNode %s is in safe mode", n.Name())
-		isRecent := func(node diagnose.Node) bool {
-			return node.Health != nil && node.Health.Writing && node.Since(node.Health.WritingSince) < safeModeRollPeriod
-		}
-		active := g.active()
-		needsOpenSegment := n.LastTxID >= active.Segment-1 && active.LastTxID > active.Segment
-		if needsOpenSegment && !active.SafeMode && g.diagnosis().Count(isRecent) == 0 {
-			return g.roll(advice)
-		}
-		return advice
+	waiting := g.nameNodesThat(func(n NameNode) bool { return n.SafeMode && n.List == NewList })
+	if len(waiting) == 0 {
+		return Advice{}
 	}
-	return Advice{}
+	n, active := waiting[0], g.active()
+	advice := because("NameNode %s is in safe mode", n.Name())
+	isRecent := func(node diagnose.Node) bool {
+		return node.Health != nil && node.Health.Writing && node.Since(node.Health.WritingSince) < safeModeRollPeriod
+	}
+	needsOpenSegment := n.LastTxID >= active.Segment-1 && active.LastTxID > active.Segment
+	if needsOpenSegment && !active.SafeMode && g.diagnosis().Count(isRecent) == 0 {
+		return g.roll(advice)
+	}
+	return advice
 }
 
 // handOver replaces an active NameNode that has the old list. All other NameNodes run with the new list by now.

@@ -107,13 +107,14 @@ func (g guide) nodesInUse() []peers.Peer {
 // bringIntoQuorum returns empty advice if the active NameNode can depend on all of the nodes, and so they have all acknowledged edits.
 func (g guide) bringIntoQuorum(nodes []peers.Peer) Advice {
 	d := g.diagnosis()
-	for _, n := range d.Select(func(n diagnose.Node) bool { return !n.Dependable && slices.Contains(nodes, n.Peer) }) {
-		if !d.WaitsForRoll(n) {
-			return g.deferToStatus(n.Address + " " + n.Problems[0])
-		}
-		return g.roll(because("%s receives edits only after a roll", n.Address))
+	out := d.Select(func(n diagnose.Node) bool { return !n.Dependable && slices.Contains(nodes, n.Peer) })
+	switch {
+	case len(out) == 0:
+		return Advice{}
+	case !d.WaitsForRoll(out[0]):
+		return g.deferToStatus(out[0].Address + " " + out[0].Problems[0])
 	}
-	return Advice{}
+	return g.roll(because("%s receives edits only after a roll", out[0].Address))
 }
 
 // checkSegments returns empty advice if each majority of the new list will have an intact copy of each finalized segment. A new node

@@ -165,6 +165,7 @@ func (s *Store) discardSession(c *session) {
 	}
 }
 
+// Close implements [filestore.Store].
 func (s *Store) Close() error {
 	s.cancel()
 	s.mu.Lock()
@@ -176,6 +177,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
+// List implements [filestore.Store].
 func (s *Store) List(dir string) (names []string, err error) {
 	err = s.withRetry(func(c *session) error {
 		entries, err := c.ReadDir(dir)
@@ -190,6 +192,7 @@ func (s *Store) List(dir string) (names []string, err error) {
 	return names, err
 }
 
+// Size implements [filestore.Store].
 func (s *Store) Size(name string) (size int64, err error) {
 	err = s.withRetry(func(c *session) error {
 		info, err := c.Stat(name)
@@ -287,6 +290,7 @@ func (s *session) chownToTargetOwner(name string) error {
 	return nil
 }
 
+// Mkdir implements [filestore.Store].
 func (s *Store) Mkdir(dir string) error {
 	return s.withRetry(func(c *session) error {
 		if err := c.Mkdir(dir, filestore.DirMode); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -296,6 +300,7 @@ func (s *Store) Mkdir(dir string) error {
 	})
 }
 
+// MkdirAll implements [filestore.Store].
 func (s *Store) MkdirAll(dir string) error {
 	if _, err := s.Size(dir); !errors.Is(err, fs.ErrNotExist) || dir == "/" {
 		return err
@@ -399,6 +404,7 @@ func (s *session) fileID(name string) (uint64, error) {
 	return status.GetFileId(), nil
 }
 
+// RemoveAll implements [filestore.Store].
 func (s *Store) RemoveAll(dir string) error {
 	return s.withRetry(func(c *session) error { return c.RemoveAll(dir) })
 }
