@@ -35,9 +35,9 @@ TEST          = go test -json -trimpath -vet=off -timeout 60m
 REPORT        = go run -C internal/tools ./testreport
 UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /sim-tests)
 # test-race-short omits these packages. Their tests either use one goroutine, or take too long under the race detector.
-SEQUENTIAL   := internal/config/.* internal/testing/.* internal/admin/(diagnose|editops|remedy) internal/base/unsupported \
+SEQUENTIAL   := internal/config/.* internal/testing/.* internal/admin/(change.*|diagnose|editops|remedy) internal/base/unsupported \
   internal/cluster/quorum internal/monitor/jvmonly packaging.* qjournalpb storage.*
-SLOW_TO_RACE := cmd/journalnode internal/admin/(backup|edits|fsck) internal/core/.* internal/extension.* internal/security \
+SLOW_TO_RACE := cmd/journalnode internal/admin/(backup.*|edits|fsck) internal/core/.* internal/extension.* internal/security \
   jnserver/journal monitoring
 CONCURRENT    = $$(printf '%s\n' $(UNIT) | grep -Evx $(foreach package,$(SEQUENTIAL) $(SLOW_TO_RACE),-e 'gojn/$(package)'))
 # The journal tests that exercise concurrent code. The other journal tests take minutes under the race detector.
