@@ -2,7 +2,7 @@ module gojn
 
 go 1.26.0
 
-toolchain go1.26.12
+toolchain go1.27.3
 
 require (
 	github.com/colinmarc/hdfs/v2 v2.9.0

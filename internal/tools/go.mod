@@ -4,7 +4,7 @@ module gojn/internal/tools
 
 go 1.26.0
 
-toolchain go1.26.12
+toolchain go1.27.3
 
 require (
 	github.com/bufbuild/protocompile v0.14.1

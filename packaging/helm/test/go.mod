@@ -2,7 +2,7 @@ module gojn/packaging/helm/test
 
 go 1.26.0
 
-toolchain go1.26.12
+toolchain go1.27.3
 
 replace gojn => ../../..
 
