@@ -186,8 +186,7 @@ func checkDir(fsys vfs.FS, dir string) error {
 	err := owner.Check(fsys, edits)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		return fmt.Errorf("%s does not exist: mount its disk and create the directory for the node's user, "+
-			"or start the node, which creates it", edits)
+		return fmt.Errorf("%s does not exist: mount its disk and create the directory for the node's user", edits)
 	case os.Geteuid() == 0:
 		return err
 	}
