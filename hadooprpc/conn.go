@@ -137,6 +137,12 @@ func (c *conn) readNextCall() (*call, error) {
 	if err != nil {
 		return nil, err
 	}
+	return c.readCall(size)
+}
+
+// readCall reads and handles a frame whose first byte has arrived. It is a separate function so that its variables are
+// not on the stack of an idle connection, which then fits into Go's smallest stack of 2 KiB.
+func (c *conn) readCall(size int) (*call, error) {
 	first := c.lastRead.Load() // when the frame's first byte arrived
 	if c.unwrapper != nil {
 		first = c.unwrapper.packetStart
