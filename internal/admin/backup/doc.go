@@ -29,13 +29,14 @@
 //
 // Making a backup:
 //
-//	save.go         Target.Save, and saving finalized segments
+//	save.go         Target.Save: the order of the steps, and the result
+//	savesegment.go  saving finalized segments
 //	saveimage.go    saving fsimages
 //	savetail.go     saving the in-progress segment
 //	session.go      the state that lasts from one Save to the next
 //	repair.go       loading, checking and repairing the newest entries
 //	history.go      detecting a cluster that has diverged from the backup
-//	poll.go         polling the cluster for the last acknowledged txid
+//	poll.go         polling the NameNodes and JournalNodes, and finding the last acknowledged txid
 //	nodes.go        finding and downloading segments on the JournalNodes
 //	namenode.go     querying a NameNode over HTTP
 //	version.go      discovering the fields of a NameNode's VERSION file

@@ -3,11 +3,13 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/core/storage"
 )
 
@@ -40,6 +42,56 @@ func (s *saver) pollCluster(ctx context.Context, t *Target) (polledAt time.Time,
 		return admin.Quorum{Journal: q.Journal, Nodes: slices.Clone(q.Nodes)}, err
 	}
 	return polledAt, s.pollJournalNodes(ctx)
+}
+
+// pollNameNodes queries the NameNodes, checks that they belong to the backup's namespace, and stores those that respond
+// in s.nameNodes. Only the first backup requires a NameNode, because saving the latest segments matters most when all
+// NameNodes are lost.
+func (s *saver) pollNameNodes(ctx context.Context, t *Target) error {
+	all, err := configuredNameNodes(ctx, s.Cluster, s.Journal)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(all, func(n *nameNode) bool { return slices.Contains(t.nameNodes, n.rpcAddress) }) {
+		s.notef("the target is in the namespace that is being backed up, and would be lost with it")
+	}
+	errs := make([]error, len(all))
+	var wg sync.WaitGroup
+	for i, n := range all {
+		n.timeout = s.Timeout
+		n.identity = s.identity
+		wg.Go(func() {
+			errs[i] = n.queryJMX(ctx)
+			if errs[i] == nil && s.hasNewImage(n) {
+				errs[i] = s.discoverVersionCached(ctx, n)
+			}
+		})
+	}
+	wg.Wait()
+	for i, n := range all {
+		if err := errs[i]; err != nil {
+			s.notef("NameNode %s is skipped: %v", n.ID, err)
+			continue
+		}
+		s.identity = cmp.Or(s.identity, n.identity)
+		switch {
+		case n.identity.BlockPoolID != s.identity.BlockPoolID || n.identity.Namespace != s.identity.Namespace:
+			return filestore.Refusef("NameNode %s has a different namespace: the backup expects %v with block pool %s; %s",
+				n.ID, s.identity.Namespace, s.identity.BlockPoolID, newTargetAdvice)
+		case n.identity.CTime != s.identity.CTime:
+			return filestore.Refusef("NameNode %s has cTime %d, not %d: the cluster was upgraded or rolled back; %s",
+				n.ID, n.identity.CTime, s.identity.CTime, newTargetAdvice)
+		}
+		s.nameNodes = append(s.nameNodes, n)
+	}
+	slices.SortStableFunc(s.nameNodes, func(a, b *nameNode) int { return cmp.Compare(b.imageTxID, a.imageTxID) })
+	if len(s.nameNodes) == 0 {
+		if s.head == nil {
+			return errors.New("no NameNode can be queried, and the first backup needs an fsimage")
+		}
+		s.problemf("no NameNode can be queried: only segments are saved")
+	}
+	return nil
 }
 
 // javaMetricsAge is the maximum age of the metrics that a Java JournalNode serves over HTTP.

@@ -40,6 +40,12 @@ type imageTransfer struct {
 
 const partialImagePrefix = "image" + partialMarker
 
+func (s *saver) hasNewImage(n *nameNode) bool {
+	newerThanSaved := s.lastImage == nil || n.imageTxID > s.lastImage.Last
+	newerThanTransfer := s.transfer == nil || s.transfer.isOlderImage || n.imageTxID > s.transfer.txid
+	return newerThanSaved && newerThanTransfer
+}
+
 // isUsefulImage reports whether the image at txid is worth saving: it must be newer than the last saved image, and
 // saved segments must cover everything from it to the end of the backup. An image beyond the saved segments is
 // rejected, because sameHistory could not check the transactions in between.
