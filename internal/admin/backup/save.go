@@ -177,7 +177,7 @@ func (s *saver) judgeImage(saveErr error) {
 	}
 }
 
-// judgeEnd sets Result.UpTo if the backup has all edits that were acknowledged at the time asOf, and otherwise records why not. The
+// judgeEnd sets Saved.UpTo if the backup has all edits that were acknowledged at the time asOf, and otherwise records why not. The
 // argument known tells whether lastAcked is certain, and readErr why the in-progress segment could not be read.
 func (s *saver) judgeEnd(lastAcked storage.TxID, known bool, asOf time.Time, readErr error) {
 	last := s.newestEdits().Last

@@ -107,14 +107,14 @@ func (g guide) nodesInUse() []peers.Peer {
 // bringIntoQuorum returns empty advice if the active NameNode can depend on all of the nodes, and so they have all acknowledged edits.
 func (g guide) bringIntoQuorum(nodes []peers.Peer) Advice {
 	d := g.diagnosis()
-	out := d.Select(func(n diagnose.Node) bool { return !n.Dependable && slices.Contains(nodes, n.Peer) })
+	doubtful := d.Select(func(n diagnose.Node) bool { return !n.Dependable && slices.Contains(nodes, n.Peer) })
 	switch {
-	case len(out) == 0:
+	case len(doubtful) == 0:
 		return Advice{}
-	case !d.WaitsForRoll(out[0]):
-		return g.deferToStatus(out[0].Address + " " + out[0].Problems[0])
+	case !d.WaitsForRoll(doubtful[0]):
+		return g.deferToStatus(doubtful[0].Address + " " + doubtful[0].Problems[0])
 	}
-	return g.roll(because("%s receives edits only after a roll", out[0].Address))
+	return g.roll(because("%s receives edits only after a roll", doubtful[0].Address))
 }
 
 // checkSegments returns empty advice if each majority of the new list will have an intact copy of each finalized segment. A new node
