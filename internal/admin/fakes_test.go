@@ -204,6 +204,11 @@ func (n *fakeNode) serveRPC(t *testing.T) string {
 		server.Register(&hadooprpc.Protocol{Name: prefix + "InterQJournalProtocol", Version: 1,
 			Methods: map[string]hadooprpc.Method{"getStorageInfo": hadooprpc.Unary(n.getStorageInfo, nil)}})
 	}
+	return startRPC(t, server)
+}
+
+// startRPC runs the server on a loopback port until the test ends, and returns its address.
+func startRPC(t *testing.T, server *hadooprpc.Server) string {
 	l := nodetest.Listen(t)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()
@@ -220,14 +225,16 @@ func (n *fakeNode) serveRPC(t *testing.T) string {
 // connections, without any use of the real network or DNS.
 type fakeCluster struct {
 	nodes    []*fakeNode
-	nameNode http.Handler // nil if the NameNode is down
-	noRPC    bool         // as on a secure cluster without a JournalNode's keytab
-	keys     []string     // alternating keys and values that override the configuration
+	nameNode http.Handler            // nil if the NameNode is down
+	web      map[string]http.Handler // other HTTP servers by address
+	noRPC    bool                    // as on a secure cluster without a JournalNode's keytab
+	keys     []string                // alternating keys and values that override the configuration
 }
 
 func (f fakeCluster) open(t *testing.T) *Cluster {
 	t.Helper()
 	web := map[string]http.Handler{"nn1:9870": f.nameNode, "nn1:8020": f.nameNode}
+	maps.Copy(web, f.web)
 	rpc := map[string]string{}
 	hosts := fakeDNS{}
 	var names []string

@@ -10,7 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
 	"gojn/hadooprpc"
+	"gojn/internal/core/storage"
 )
 
 func TestExplainRollFailure(t *testing.T) {
@@ -70,6 +73,34 @@ func TestRollEdits_NamesTheCause(t *testing.T) {
 	for want, ctx := range map[string]context.Context{"a: connection refused": t.Context(), "a: interrupted": interrupted} {
 		if _, err := c.RollEdits(ctx, NameNode{ID: "a", Address: "a:8020"}); !errorMatches(err, want) || errors.Is(err, ErrRollUnknown) {
 			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}
+
+// TestSyncedTxID: the txid is the fourth field of the NameNode's list of events. A response without it is an error, and not txid 0.
+func TestSyncedTxID(t *testing.T) {
+	t.Setenv("HADOOP_USER_NAME", "hdfs")
+	for name, c := range map[string]struct {
+		events  string // an EventsListProto
+		refusal error
+		want    storage.TxID
+		wantErr string
+	}{
+		"after other txids":          {events: "\x10\x01\x18\x02\x20\xac\x02", want: 300},
+		"without the field":          {events: "\x10\x01\x18\x02", wantErr: "has not reported its txid"},
+		"with a field of other type": {events: "\x22\x01\x07", wantErr: "has not reported its txid"},
+		"cut short":                  {events: "\x20\xac", wantErr: "has not reported its txid"},
+		"refused":                    {refusal: errors.New("no superuser"), wantErr: "no superuser"},
+	} {
+		getEdits := func(context.Context, *hadooprpc.Call, *wrapperspb.Int64Value) (*wrapperspb.BytesValue, error) {
+			return wrapperspb.Bytes([]byte(c.events)), c.refusal
+		}
+		server := &hadooprpc.Server{}
+		server.Register(&hadooprpc.Protocol{Name: "org.apache.hadoop.hdfs.protocol.ClientProtocol", Version: 1,
+			Methods: map[string]hadooprpc.Method{"getEditsFromTxid": hadooprpc.Unary(getEdits, nil)}})
+		got, err := openSite(t).SyncedTxID(t.Context(), NameNode{ID: "a", Address: startRPC(t, server)})
+		if got != c.want || !errorMatches(err, c.wantErr) {
+			t.Errorf("%s: %d, %v; want %d, %q", name, got, err, c.want, c.wantErr)
 		}
 	}
 }

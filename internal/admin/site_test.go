@@ -80,3 +80,20 @@ func TestConfiguredNameNodes_Precedence(t *testing.T) {
 		}
 	}
 }
+
+// TestLocalNameNode: a NameNode is local if its address is this machine's. Among several, dfs.ha.namenode.id must choose one.
+func TestLocalNameNode(t *testing.T) {
+	for _, c := range []struct{ a, b, id, want string }{
+		{"nn1", "jn1", "", "b"},
+		{"nn1", "nn2", "", ""},
+		{"jn1", "jn1", "", ""},
+		{"jn1", "jn1", "a", "a"},
+		{"nn1", "jn1", "a", ""},
+	} {
+		cluster := fakeCluster{nodes: []*fakeNode{{down: true}}, keys: []string{"dfs.ha.namenodes.ns1", "a,b", "dfs.ha.namenode.id", c.id,
+			"dfs.namenode.rpc-address.ns1.a", c.a, "dfs.namenode.rpc-address.ns1.b", c.b}}.open(t)
+		if n, found := cluster.LocalNameNode(t.Context(), ns1); n.ID != c.want || found != (c.want != "") {
+			t.Errorf("%+v: %q, %t", c, n.ID, found)
+		}
+	}
+}

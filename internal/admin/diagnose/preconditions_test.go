@@ -32,7 +32,9 @@ func TestDoubtsAboutGap(t *testing.T) {
 	for scenario, want := range map[string]string{
 		"namenodes down down; " + refused:                                  "",
 		"namenodes down down; " + strings.Replace(refused, "17", "170", 1): "no node reports",
-		refused: "a NameNode is writing",
+		"jn123 restarted; " + refused:                                      "",
+		"namenodes unknown down; " + refused:                               "",
+		refused:                                                            "a NameNode is writing",
 	} {
 		got := Journal(admintest.Parse(scenario).Journals[0]).DoubtsAboutGap(17)
 		if text := strings.Join(got, ""); len(got) > 1 || !strings.HasPrefix(text, want) || (text == "") != (want == "") {

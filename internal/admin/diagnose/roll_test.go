@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
+	"gojn/internal/core/storage"
 )
 
 // TestConfirmedWriter: a NameNode may be asked to roll only if the nodes have its segment open or, if it reports no
@@ -55,6 +57,49 @@ func TestUnconfirmedWriterIsExplained(t *testing.T) {
 		_, err := Journal(admintest.Parse(scenario).Journals[0]).ConfirmedWriter()
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", scenario, err)
+		}
+	}
+}
+
+// TestUnreportedWriters: a NameNode is asked by RPC only if it may be the writer, accepts connections and has reported no segment.
+func TestUnreportedWriters(t *testing.T) {
+	for scenario, want := range map[string]string{
+		"namenodes unknown unknown; nn12 Listens=true":                "nn1 and nn2",
+		"namenodes unknown unknown; nn2 Listens=true":                 "nn2",
+		"nn12 Listens=true":                                           "nn1",
+		"nn12 Listens=true; nn1 Segment=11":                           "",
+		"namenodes active active; nn12 Listens=true; nn1 LastTxID=12": "nn2",
+	} {
+		if got := admin.Names(Journal(admintest.Parse(scenario).Journals[0]).UnreportedWriters()); got != want {
+			t.Errorf("%s: %q, want %q", scenario, got, want)
+		}
+	}
+}
+
+// TestIsWritersTxID: a NameNode is the writer if its txid lies in the open segment of a majority, between the txids at which those nodes
+// ended before and after it was asked, and no failover has begun in between.
+func TestIsWritersTxID(t *testing.T) {
+	const busy = "jn123 Last=20"
+	for name, c := range map[string]struct {
+		before, after string
+		txid          storage.TxID
+		want          bool
+	}{
+		"an idle writer":               {"", "", 15, true},
+		"a busy writer":                {"", busy, 17, true},
+		"a new segment":                {"jn123 Last=11", "jn123 Last=11", 11, true},
+		"a bare majority":              {"jn1 restarted", "", 15, true},
+		"it is behind":                 {"", busy, 14, false},
+		"it is ahead":                  {"", busy, 21, false},
+		"only one node has its edits":  {"", "jn1 Last=20", 17, false},
+		"two disks have failed":        {"jn12 fault=diskFull", "", 15, false},
+		"a failover has begun":         {"", "jn23 Promised=3", 15, false},
+		"it precedes the open segment": {"first jn123 Last=10", "", 10, false},
+		"the first txids are unknown":  {"first jn123 Last=0", "", 15, false},
+	} {
+		d := Journal(admintest.Parse(c.before).Journals[0])
+		if got := d.IsWritersTxID(c.txid, admintest.Parse(c.after).Journals[0].Now); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}
 }

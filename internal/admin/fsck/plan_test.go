@@ -41,6 +41,7 @@ import (
 //	wiped     the node does not vote
 //	down      the node does not respond
 //	noRPC     the node does not respond to RPC
+//	denied    the node's user may not read the last segment
 //	picked    the operator named the file explicitly
 //
 // A segment may have these suffixes:
@@ -247,6 +248,9 @@ func (w *planHarness) repair(t *testing.T, c planCase, mem *vfs.Mem) string {
 	nodetest.Must(t, err)
 	d, err := readDirectory(t.Context(), mem, memRoot, noProgress)
 	nodetest.Must(t, err)
+	if parseSpec(c.own).is("denied") {
+		d.denied = d.Segments[len(d.Segments)-1:]
+	}
 	p := &plan{Repair: o, dir: d, view: w.view(t, c.others, d)}
 	p.build(t.Context())
 	var said []string
@@ -306,6 +310,7 @@ func TestPlan_Finalized(t *testing.T) {
 		"a damaged twin":            {own: "1-5 6-10 6+10!8", others: "1-5, 1-5", want: "1-5 6-10"},
 		"a whole twin":              {own: "1-5 6-10 6+10", others: "1-5, 1-5"},
 
+		"one of root's":       {own: "denied 1-5 6-10!7", others: "6-10, 6-10", want: "1-5 6-10"},
 		"pieces of two":       {own: "1-5", others: "6-10!7, 6-10!9", acceptLoss: true, want: "1-5 6-10"},
 		"damaged everywhere":  {own: "1-5 6-10!7", others: "6-10!7, 6-10!7", saysNot: "refused"},
 		"only a damaged copy": {own: "1-5", others: "6-10!7, 6-10!7", says: "no reachable node or --from path has an intact copy"},

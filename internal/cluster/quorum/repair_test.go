@@ -224,3 +224,28 @@ func TestPlanRepair_Vote(t *testing.T) {
 		}
 	}
 }
+
+// TestMayLackEdits: a node whose log ends at txid 15 may have lost edits if its segments are in doubt, but not if only its metadata is.
+// After an earlier repair, it must have the last edits in an in-progress segment.
+func TestMayLackEdits(t *testing.T) {
+	for words, want := range map[string]bool{
+		"":                      false,
+		"badPromise badWriter":  false,
+		"committed=15":          false,
+		"copies=17":             false,
+		"segments=1":            false,
+		"repaired=4":            false,
+		"repaired=4 copies=17":  true,
+		"repaired=4 segments=1": true,
+		"wentBack":              true,
+		"lost":                  true,
+		"dropped":               true,
+		"unfilled":              true,
+		"committed=16":          true,
+		"segments=0":            true,
+	} {
+		if got := parseStoppedNode(t, words).MayLackEdits(15); got != want {
+			t.Errorf("%q: %t, want %t", words, got, want)
+		}
+	}
+}

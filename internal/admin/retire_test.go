@@ -1,0 +1,43 @@
+package admin
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"gojn/internal/testing/nodetest"
+	"gojn/servlet"
+)
+
+// TestCheckAbandoned: a journal is abandoned only if no NameNode is running, a majority responds, and no node has had a call for two
+// roll periods.
+func TestCheckAbandoned(t *testing.T) {
+	const recent = "has called jn3:8485"
+	for name, c := range map[string]struct {
+		nameNode http.Handler
+		down     int           // the number of nodes that are down
+		silence  time.Duration // the age of the last call to jn3
+		period   string
+		want     string
+	}{
+		"abandoned":             {silence: 4 * time.Minute},
+		"one node is down":      {silence: time.Hour, down: 1},
+		"two nodes are down":    {silence: time.Hour, down: 2, want: "only 1 of 3 JournalNodes respond"},
+		"a standby is running":  {silence: time.Hour, nameNode: nodetest.NameNodeBeans{State: "standby"}, want: "NameNode a is running"},
+		"a recent call":         {silence: 3 * time.Minute, want: recent + " 3m0s ago: stop it, and wait until 4m0s have passed"},
+		"and a node is down":    {silence: 3 * time.Minute, down: 1, want: recent},
+		"a long period":         {silence: time.Hour, period: "1h", want: recent},
+		"a period of zero":      {silence: time.Second, period: "0"},
+		"the rolls are off":     {silence: 3 * time.Minute, period: "-1", want: recent},
+		"the period is invalid": {silence: 3 * time.Minute, period: "soon", want: recent},
+	} {
+		runWithFakeClock(t, name, func(t *testing.T) {
+			called := servlet.JournalHealth{LastCall: &servlet.WriterCall{Client: "10.0.0.1", At: time.Now().Add(-c.silence)}}
+			nodes := []*fakeNode{{down: c.down > 0}, {down: c.down > 1}, {health: called}}
+			cluster := fakeCluster{nodes: nodes, nameNode: c.nameNode, noRPC: true, keys: []string{"dfs.ha.log-roll.period", c.period}}.open(t)
+			if err := cluster.CheckAbandoned(t.Context(), cluster.Journals[0]); !errorMatches(err, c.want) {
+				t.Errorf("%v, want %q", err, c.want)
+			}
+		})
+	}
+}
