@@ -71,6 +71,16 @@ func TestEpochIsOverwritten(t *testing.T) {
 	}
 }
 
+// TestEpochInForeignFileIsDurable: somebody has put another file in place of the epoch's, and has not synced its name. The next epoch
+// survives a power cut all the same.
+func TestEpochInForeignFileIsDurable(t *testing.T) {
+	mem := st.Formatted(t).DurableCopy()
+	d := st.MustOpen(t, mem)
+	st.DiskOn(t, mem).Put("current/new", "5\n").Rename("current/new", promisedFile)
+	st.Must(t, d.SetPromisedEpoch(8))
+	st.WantPromised(t, st.MustOpen(t, mem.CrashClone(nil)), 8)
+}
+
 // TestCommandWaitsForEpoch: a command does not read an epoch while the node is writing it.
 func TestCommandWaitsForEpoch(t *testing.T) {
 	d, file := openOnRealDisk(t)

@@ -218,3 +218,30 @@ func TestDroppedRecordStaysAway(t *testing.T) {
 		}
 	}
 }
+
+// TestRecordOutlastsUnsyncedSegment: a recovery record is not dropped until the finalized segment's name is durable.
+func TestRecordOutlastsUnsyncedSegment(t *testing.T) {
+	d := spyOnFormatted(t)
+	st.Must(t, d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 1}))
+	st.Must(t, d.scanOpenSegment())
+	d.fail("syncdir", "current")
+	d.wantErr(d.Finalize(st.OpenSegment, 9), errSpied)
+	if d.wantErr(d.DropObsoletePaxos(7), errSpied); !d.has("current/paxos/7") {
+		t.Error("the record is gone")
+	}
+	d.hook = nil
+	if st.Must(t, d.DropObsoletePaxos(7)); !d.existsAfterPowerCut(st.Finalized(7, 9)) {
+		t.Error("the segment's name is not durable")
+	}
+}
+
+// TestDiscardNeedsDroppedRecordSynced: a discard leaves a segment in place as long as its dropped record could come back.
+func TestDiscardNeedsDroppedRecordSynced(t *testing.T) {
+	d := spyOnFormatted(t)
+	st.Must(t, d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 1}))
+	st.Finalize(t, d.Dir, 7, 9)
+	st.Must(t, d.DropObsoletePaxos(7))
+	d.fail("syncdir", "current/paxos")
+	d.wantErr(errorOfPair(d.Discard(7)), errSpied)
+	d.wantIndex(1, 4, 7)
+}

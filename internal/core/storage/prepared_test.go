@@ -49,8 +49,9 @@ func TestFailedPreparation(t *testing.T) {
 		d.fail("remove", name)
 		return syscall.EIO
 	}
-	d.PrepareWriterEpoch(5)
-	st.Must(t, d.SetWriterEpoch(5))
+	const longer = 10 // An epoch of the same length needs no new file.
+	d.PrepareWriterEpoch(longer)
+	st.Must(t, d.SetWriterEpoch(longer))
 	if !d.has(name) {
 		t.Error("the file was used")
 	}

@@ -2,7 +2,9 @@ package storage_test
 
 import (
 	"os"
+	"strings"
 	"testing"
+	"time"
 
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
@@ -106,4 +108,29 @@ func TestRewriteTerminatesSegment(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestTerminatorIsWrittenOnce: only a segment that lacks the terminator gets another write. Neither is read again at its next use.
+func TestTerminatorIsWrittenOnce(t *testing.T) {
+	for tail, want := range map[string]int{"\xff\xff": 1, "\x00\x00": 2} {
+		d := spyOnDisk(t, st.Formatted(t).Put(st.InProgress(7), st.SegmentFile(7, 9)+tail))
+		d.disk.Mem.SetClock(func() time.Time { return time.Unix(int64(len(d.ops)), 0) }) // Each write changes the modification time.
+		st.Must(t, d.scanOpenSegment())
+		if got := strings.Count(strings.Join(d.ops, "\n"), "writeat "); got != want {
+			t.Errorf("the tail %q costs %d writes, want %d", tail, got, want)
+		}
+		d.ops = nil
+		if st.Must(t, d.scanOpenSegment()); d.did("readat") {
+			t.Errorf("with the tail %q, the segment is read again: %q", tail, d.ops)
+		}
+	}
+}
+
+// TestFailedTermination: a segment that lacks its terminator is not used if any operation of its rewrite fails.
+func TestFailedTermination(t *testing.T) {
+	spiedCall{
+		disk:     st.Formatted(t).Put(st.InProgress(7), st.SegmentFile(7, 9)+"\x00\x00"),
+		run:      (*spiedDir).scanOpenSegment,
+		harmless: "statfs .*|close " + st.InProgress(7),
+	}.failEach(t)
 }
