@@ -41,8 +41,9 @@ var scopes = []scope{
 	{files: `compat-tests/bench/.*`, affects: only(`fixtures|figures`)},
 	{files: `compat-tests/demo/.*`, affects: only(`fixtures|newcomer`)},
 	{files: `compat-tests/suites/.*`, affects: only(`fixtures|suites-.*`)},
-	{files: `compat-tests/.*`, affects: only(noParts)},           // A topic's directory affects only its own part.
-	{files: `storage/vfs/vfstest/.*`, affects: only(`go|disks`)}, // Only tests import it.
+	{files: `compat-tests/.*`, affects: only(noParts)},                                  // A topic's directory affects only its own part.
+	{files: `storage/vfs/vfstest/.*`, affects: only(`go|disks`)},                        // Only tests import it.
+	{files: `internal/admin/(change|diagnose|remedy)/testdata/.*`, affects: only(`go`)}, // Only unit tests read it.
 	{files: `sim-tests/.*`, affects: only(`judge`)},
 	{files: `\.ci/.*|\.golangci\.yml|internal/tools/long/.*`, affects: only(noParts)}, // CI tests these in full.
 	{files: `crash-tests/.*|scripts/f2fs-test\.sh|internal/tools/mutants/.*|.*_test\.go`, affects: only(`go`)},

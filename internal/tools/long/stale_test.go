@@ -26,6 +26,7 @@ func TestIsStale(t *testing.T) {
 		{"compat-tests/failover/manual_test.go", "tpyo", "failover"},
 		{"sim-tests/world_test.go", "tpyo", ""},
 		{"syncer/syncer_test.go", "tpyo", "go"},
+		{"internal/admin/remedy/testdata/advice.txtar", "tpyo", "go"},
 		{"scripts/f2fs-test.sh", "tpyo", "go"},
 		{"syncer/syncer.go", "tpyo", parts},
 		{"unknown/file", "tpyo", parts},
