@@ -312,7 +312,7 @@ func TestBindUsers(t *testing.T) {
 	}
 }
 
-// TestBindUsers_Unknown: result code 32 selects the next bind user after a bind, but not after a search.
+// TestBindUsers_Unknown: result code 32 selects the next bind user after a bind, and the next server after a search.
 func TestBindUsers_Unknown(t *testing.T) {
 	conf := settings(listen(t, (&server{entries: people}).serve))
 	conf.BindUsers = slices.Insert(conf.BindUsers, 0, hadoopconf.LDAPUser{Name: "cn=unknown", Password: "right"})
@@ -322,6 +322,8 @@ func TestBindUsers_Unknown(t *testing.T) {
 	conf = settings(listen(t, s.serve))
 	conf.BindUsers = append(conf.BindUsers, hadoopconf.LDAPUser{Name: "cn=locked", Password: "wrong"})
 	wantError(t, t.Context(), conf, "the search below", true)
+	conf.Servers = append(conf.Servers, listen(t, (&server{entries: people}).serve))
+	wantGroups(t, t.Context(), open(conf), "One")
 }
 
 // TestErrorClassification: FailsInJavaToo is true only for errors that the Java JournalNode is known to have too.
