@@ -11,9 +11,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
+	"gojn/internal/cluster/peers"
 	"gojn/internal/security/kerberos/kerberostest"
 	"gojn/internal/testing/nodetest"
 )
@@ -75,15 +77,24 @@ func TestCheck_UnresponsiveKDC(t *testing.T) {
 	wantCheck(t, cmd, "failed +kerberos: .*correct the keytab, or the KDCs")
 }
 
-// TestCheck_Download: check fails if a peer responds to RPCs but a different server occupies its HTTP port.
+// TestCheck_Download: check fails if a peer responds to RPCs but a different server occupies its HTTP port. It only warns if the peer
+// cannot send one segment, like a Java JournalNode that has downloaded a segment whose in-progress file it still has.
 func TestCheck_Download(t *testing.T) {
 	web := nodetest.FreePort(t)
 	_, port, _ := net.SplitHostPort(web)
 	peer := launch(t, nil, nodetest.Defines(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.http-address", web,
 		"dfs.journalnode.http-bind-host", "127.0.0.2"))...).awaitReady()
-	nodetest.Must(t, nodetest.Dial(t, peer.rpc, "ns1").Format())
-	proxy := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.WriteHeader(http.StatusForbidden)
+	writer := nodetest.Dial(t, peer.rpc, "ns1")
+	writer.Write(3, 10)
+	writer.Must(writer.Finalize(1, 3))
+	type statuses struct{ segment, other int }
+	var answers atomic.Pointer[statuses]
+	proxy := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("segmentTxId") == peers.NoSegment.String() {
+			w.WriteHeader(answers.Load().other)
+		} else {
+			w.WriteHeader(answers.Load().segment)
+		}
 		_, _ = io.WriteString(w, "no")
 	}))
 	l, err := net.Listen("tcp", "127.0.0.1:"+port)
@@ -92,8 +103,16 @@ func TestCheck_Download(t *testing.T) {
 	proxy.Start()
 	defer proxy.Close()
 	own := nodetest.FreePort(t)
-	wantCheck(t, newCheckCmd(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", own,
-		"dfs.namenode.shared.edits.dir", "qjournal://"+own+";"+peer.rpc+"/ns1")), "failed +peer .*403.*a failover may need downloads")
+	for s, want := range map[statuses]string{
+		{403, 403}: "failed +peer .*403.*a failover may need downloads",
+		{404, 404}: "failed +peer .*404.*a failover may need downloads",
+		{500, 500}: "failed +peer .*500.*a failover may need downloads",
+		{500, 404}: "warning +peer .*cannot send txids 1-3: .*500",
+	} {
+		answers.Store(&s)
+		wantCheck(t, newCheckCmd(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", own,
+			"dfs.namenode.shared.edits.dir", "qjournal://"+own+";"+peer.rpc+"/ns1")), want)
+	}
 }
 
 // TestCheck_PermissionsAndMounts: check reports wrong file ownership and permissions, low disk space and unsuitable

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"path/filepath"
 	"slices"
@@ -260,6 +261,12 @@ func (c *checker) checkPeer(
 	}
 	c.startVersionCheck(ctx, others, state.URL, peer, j)
 	what, err := tryDownload(ctx, others, fetcher, peer, j, state.URL)
+	if errors.Is(err, errSegmentNotSent) {
+		s.addf(Warning, "%v; that is normal for a segment during which a Java JournalNode was restarted, because it then has two files "+
+			"for that segment; otherwise see the peer's log", err)
+		warnIfLeftOut()
+		return
+	}
 	if err != nil {
 		s.addf(Failed, "%v; a failover may need downloads from that node: "+
 			"check its HTTP port, the TLS certificate and the Kerberos ticket", err)
@@ -275,6 +282,9 @@ func isUnknownProtocol(err *hadooprpc.RemoteError) bool {
 	return err.Class == hadooprpc.ClassNoSuchProtocol || strings.HasPrefix(err.Message, "Unknown protocol")
 }
 
+// errSegmentNotSent is the error of a peer that admits this node's requests, but has answered the one for a segment with an error.
+var errSegmentNotSent = errors.New("the peer accepts download requests, but cannot send")
+
 // tryDownload fetches the beginning of the peer's newest finalized segment, and returns a description of the result.
 func tryDownload(
 	ctx context.Context, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal, base string,
@@ -283,15 +293,21 @@ func tryDownload(
 	if err != nil {
 		return "", err
 	}
+	tryAccess := func() error {
+		return fetcher.Try(ctx, base+peers.SegmentRequest{JournalID: j.ID, First: peers.NoSegment}.Path())
+	}
 	if len(m.Segments) == 0 {
-		err := fetcher.Try(ctx, base+peers.SegmentRequest{JournalID: j.ID, First: peers.NoSegment}.Path())
-		return "accepts download requests from this node (the peer has no finalized segment yet)", err
+		return "accepts download requests from this node (the peer has no finalized segment yet)", tryAccess()
 	}
 	newest := m.Segments[len(m.Segments)-1]
 	room := limitedDiscard(4 << 20)
 	n, err := fetcher.Fetch(ctx, base+peers.SegmentRequest{JournalID: j.ID, First: newest.First}.Path(), &room)
 	if errors.Is(err, errLimitReached) {
 		err = nil
+	}
+	// A server that is not the peer's may answer every request with status 404, which tryAccess takes for success.
+	if err != nil && javaerr.ClassOf(err) == javaerr.HTTPGetFailed && !errors.Is(err, fs.ErrNotExist) && tryAccess() == nil {
+		return "", fmt.Errorf("%w txids %s: %w", errSegmentNotSent, newest, err)
 	}
 	return fmt.Sprintf("a test download succeeded (%s, txids %d-%d)", humanize.IBytes(uint64(n)), newest.First, newest.Last), err
 }
