@@ -7,7 +7,7 @@ hosts=(m1 m2 m3 m4)
 . scripts/booted-hosts.sh
 
 site=$scratch/site # has the same path on each host
-venvs=$(dirname "$cache")/ansible
+venvs=$(realpath -m "$(dirname "$cache")/ansible") # A venv records its path, and .cache may be a link in a temporary clone.
 oldest=$venvs/ansible-core-2.15.13 newest=$venvs/ansible-lint-26.11.0 # The linter brings a recent ansible-core.
 export KRB5_CONFIG=$site/krb5.conf KRB5_KDC_PROFILE=$site/kdc.conf KRB5CCNAME=FILE:$scratch/tickets
 stop_clients() {
@@ -20,8 +20,8 @@ install_ansible() {
   local venv package
   for venv in "$oldest" "$newest"; do
     package=$(basename "$venv")
-    [ ! -x "$venv/bin/ansible-playbook" ] || continue
-    python3 -m venv "$venv"
+    ! "$venv/bin/ansible-playbook" --version </dev/null >/dev/null 2>&1 || continue
+    python3 -m venv --clear "$venv"
     "$venv/bin/pip" install -q --disable-pip-version-check "${package%-*}==${package##*-}"
   done
 }
