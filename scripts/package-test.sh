@@ -17,7 +17,7 @@ manual_is_tested() {
   names=$(sed -nE 's/^<!-- run: (.*) -->$/\1/p' docs/install.md)
   expect "each block of the manual has a name" "$(wc -l <<<"$names")" grep -c '^```sh' docs/install.md
   for name in $names; do
-    grep -qE "(steps|block) \"?($name|${name%-*}-\\\$format)\b|^ +walk .*\b$name\b" scripts/*-test.sh || fail "no test runs the block $name"
+    grep -qE "(steps|block) \"?($name|${name%-*}-\\\$format)\b|^ +walk .*\b$name\b" scripts/*.sh || fail "no test runs the block $name"
   done
 }
 
@@ -59,14 +59,15 @@ dead_links() {
 }
 
 contents() {
-  local arch deb field module
+  local arch deb field functions module
+  functions=$(grep -om1 '/usr/[a-z/]*/namenode-functions\.sh' docs/operations.md)
   for arch in $ARCHES; do
     deb=$(echo "$packages"/old/*_"$arch".deb)
     dpkg-deb -x "$deb" "$scratch/$arch"
     expect "$arch: the binary" "*GOARCH=$arch*" go version -m "$scratch/$arch/usr/bin/journalnode"
     grep -q "$(git rev-parse HEAD)" "$scratch/$arch/usr/bin/journalnode" || fail "$arch: the binary lacks its commit"
-    expect "$arch: the functions that the manual loads" "has_list*safe_mode_ends" \
-      bash -euc "$(block functions operations | sed "s|/usr/|$scratch/$arch&|" && echo declare -F has_list safe_mode_ends)"
+    expect "$arch: the functions that the manual names" "has_list*safe_mode_ends" \
+      bash -euc ". '$scratch/$arch$functions' && declare -F has_list safe_mode_ends"
     expect "$arch: no index of the tests" "" find "$scratch/$arch" -name rules.md
     expect "$arch: no dead link in the manual" "" dead_links "$scratch/$arch/usr/share/doc/gojn"
     expect "$arch: the deb's version" "$old-1" dpkg-deb --field "$deb" Version

@@ -28,6 +28,7 @@ func TestIsStale(t *testing.T) {
 		{"syncer/syncer_test.go", "tpyo", "go"},
 		{"internal/admin/remedy/testdata/advice.txtar", "tpyo", "go"},
 		{"scripts/f2fs-test.sh", "tpyo", "go"},
+		{"scripts/package-test.sh", "tpyo", "packages-12"},
 		{"syncer/syncer.go", "tpyo", parts},
 		{"unknown/file", "tpyo", parts},
 	} {
