@@ -35,6 +35,7 @@ var scopes = []scope{
 	{files: `docs/ansible\.md`, affects: only(`ansible`), relevant: withoutProse},
 	{files: `packaging/ansible/.*|scripts/ansible-test\.sh`, affects: only(`ansible|packages-.*`)},
 	{files: `scripts/package-test\.sh`, affects: only(`packages-.*`)},
+	{files: `scripts/restart-test\.sh`, affects: only(`newcomer`)},
 	{files: `docs/.*|.*\.md`, affects: only(noParts)},
 	{files: `VERSION`, affects: only(`packages-.*|newcomer|docker|kubernetes`)},
 	{files: `compat-tests/((internal|hadoop)/.*|[^/]*)_test\.go`, affects: only(`fixtures`)},
