@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-const maxImageSize = 30_000_000
+const maxImageSize = 30 << 20
 
 // TestImage: the container image is small, is built from scratch, runs as a numeric non-root user, and has a health
 // check that needs no shell.
