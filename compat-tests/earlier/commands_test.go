@@ -181,6 +181,8 @@ func runScripts(t *testing.T, commit string, use binaries, corrections []correct
 			})
 		}
 	}
+	// This script works only with a binary that was linked with another default directory. The current tests still run it.
+	nodetest.Must(t, os.RemoveAll(filepath.Join(dir, "testdata", "script", "defaultconf.txtar")))
 	scripts, _ := filepath.Glob(filepath.Join(dir, "testdata", "script", "*.txtar")) // the pattern is valid
 	for _, name := range scripts {
 		rewrite(name, func(text string) string { return withoutWording(text, filepath.Join(printed, filepath.Base(name))) })
@@ -200,7 +202,7 @@ var (
 	// printsJSON matches a line that runs a subcommand with JSON support, such as "edits dump", and captures the
 	// subcommand.
 	printsJSON = regexp.MustCompile(`^(?:! )?(?:exec|exits \d+) journalnode .*?\b(status|safe-to-restart|health|check|fsck|join|allow-vote|undo-format|` +
-		`backup|restore|reload|version|bench|edits \w+)\b`)
+		`backup|restore|change-nodes|reload|version|bench|edits \w+)\b`)
 	asksForJSON = regexp.MustCompile(` --(?:json|format json)(?: |$)`)
 )
 
