@@ -125,12 +125,6 @@ aborts_without_roll() {
   inside rm /etc/systemd/system/$unit.service.d/no-roll.conf
 }
 
-# await_logins is needed because a node cannot download a segment for 5 s after a failed login.
-await_logins() {
-  local service
-  for service in "${nodes[@]}"; do unit=$service await "$service logs in" '*logged in to Kerberos again*' log; done
-}
-
 cold_boot() {
   finish "$name_node"
   finish "$kdc"
@@ -138,7 +132,6 @@ cold_boot() {
   restart_machine
   expect "all nodes start at boot, without a NameNode or a KDC" "active active active " sysd is-active "${nodes[@]}"
   start_kdc
-  [ "$1" = simple ] || await_logins
   rm "$work/name-$1"/current/edits_* # The NameNode must read the edits from the nodes.
   start_name_node
   expect "none of $(acknowledged) edits is lost" "" missing

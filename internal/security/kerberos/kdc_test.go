@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -35,6 +36,7 @@ const (
 type mockKDC struct {
 	address  string
 	udp, tcp atomic.Int32 // number of requests received
+	byUDP    atomic.Int32 // the error code with which it responds over UDP
 }
 
 func startMock(t *testing.T, byUDP, byTCP int32) *mockKDC {
@@ -52,6 +54,7 @@ func startMock(t *testing.T, byUDP, byTCP int32) *mockKDC {
 	port, err := free.Next()
 	must(t, err)
 	m := &mockKDC{address: fmt.Sprint("127.0.0.1:", port)}
+	m.byUDP.Store(byUDP)
 	stream, err := net.Listen("tcp", m.address)
 	must(t, err)
 	packets, err := net.ListenPacket("udp", m.address)
@@ -63,8 +66,9 @@ func startMock(t *testing.T, byUDP, byTCP int32) *mockKDC {
 			if err != nil {
 				return
 			}
-			if m.udp.Add(1); byUDP != silent {
-				_, _ = packets.WriteTo(answer(byUDP), from)
+			m.udp.Add(1)
+			if code := m.byUDP.Load(); code != silent {
+				_, _ = packets.WriteTo(answer(code), from)
 			}
 		}
 	}()
@@ -169,6 +173,44 @@ func TestLogin_UnresponsiveKDC(t *testing.T) {
 	}
 	if err := l.Renew(t.Context()); err == nil || strings.Count(err.Error(), "no response") != 2 || l.Problem() == nil {
 		t.Errorf("%v", err)
+	}
+}
+
+// TestLogin_KDCIsBack: a caller that has no ticket asks the KDC again, however recently a login has found none.
+func TestLogin_KDCIsBack(t *testing.T) {
+	m := startMock(t, errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_SVC_UNAVAILABLE)
+	l, _ := newMockLogin(t, "", m)
+	wantError(t, "Renew", l.Renew(t.Context()), "no KDC of EXAMPLE.COM answers")
+	m.byUDP.Store(unknownClient)
+	_, err := l.Initiate(t.Context(), "HTTP/h2")
+	wantError(t, "Initiate", err, "KDC_ERR_C_PRINCIPAL_UNKNOWN")
+}
+
+// TestLogin_KDCIsStillSilent: that extra attempt is brief, and does not change the reported cause.
+func TestLogin_KDCIsStillSilent(t *testing.T) {
+	t.Parallel()
+	m := startMock(t, errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_SVC_UNAVAILABLE)
+	l, _ := newMockLogin(t, "", m)
+	wantError(t, "Renew", l.Renew(t.Context()), "KDC_ERR_SVC_UNAVAILABLE")
+	m.byUDP.Store(silent)
+	_, err := l.Initiate(t.Context(), "HTTP/h2")
+	if err == nil || strings.Count(err.Error(), "KDC_ERR_SVC_UNAVAILABLE") != 2 {
+		t.Errorf("Initiate: %v, want the error of the first login", err)
+	}
+}
+
+// TestLogin_CallersShareAFailure: callers that have waited for a failing login do not repeat it one after the other.
+func TestLogin_CallersShareAFailure(t *testing.T) {
+	t.Parallel()
+	l, _ := newMockLogin(t, "kdc_timeout = 500\nmax_retries = 1", startMock(t, silent, silent))
+	logins := 0
+	l.Observe = func(time.Duration, bool, error) { logins++ }
+	var callers sync.WaitGroup
+	for range 5 {
+		callers.Go(func() { _, _ = l.Initiate(t.Context(), "HTTP/h2") })
+	}
+	if callers.Wait(); logins != 1 {
+		t.Errorf("five callers caused %d logins, want 1", logins)
 	}
 }
 

@@ -14,12 +14,12 @@ import (
 const (
 	// refusedRetryDelay is the minimum time before a rejected login is retried with the same keys (like Hadoop's
 	// hadoop.kerberos.min.seconds.before.relogin). unreachableRetryDelay applies to other failures, such as an
-	// unresponsive KDC.
+	// unresponsive KDC. During that delay, a caller without a valid ticket makes a brief attempt.
 	refusedRetryDelay     = time.Minute
 	unreachableRetryDelay = 5 * time.Second
-	// replaceTimeout limits the wait for a new ticket while the old ticket is still valid. After such an attempt fails,
-	// valid tickets are not replaced for replaceRetryDelay.
-	replaceTimeout    = 3 * time.Second
+	// briefTimeout limits that attempt, and the wait for a new ticket while the old ticket is still valid. After a
+	// replacement fails, valid tickets are not replaced for replaceRetryDelay.
+	briefTimeout      = 3 * time.Second
 	replaceRetryDelay = 30 * time.Second
 	// expiryMargin is how long before its expiry a cached service ticket stops being used.
 	expiryMargin = 2 * time.Second
@@ -133,35 +133,50 @@ func (l *Login) getTGT(ctx context.Context, rejected *ticket) (*ticket, error) {
 	if l.cachePath != "" {
 		return l.rereadCache()
 	}
+	asked := time.Now()
 	select {
 	case l.loginSem <- struct{}{}:
 		defer func() { <-l.loginSem }()
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%s is still waiting for the KDC: %w", l.principal, context.Cause(ctx))
 	}
-	last := l.lastAttempt()
 	keys := l.keytab.read()
-	if last.isDue(keys, rejected) {
-		began := time.Now()
-		tgt, err := l.kdcs.logIn(ctx, l.principal, l.keytab)
-		if err != nil {
-			err = fmt.Errorf("%s cannot log in with %s: %w", l.principal, l.keytab.path, err)
-			if ctx.Err() != nil {
-				return nil, err // not recorded, since a caller with more time might succeed
-			}
+	switch last := l.lastAttempt(); {
+	case last.isDue(keys, rejected):
+		if err := l.attempt(ctx, keys); err != nil {
+			return nil, err
 		}
-		if l.Observe != nil {
-			l.Observe(time.Since(began), last.tgt != nil, err)
-		}
-		last = loginAttempt{tgt: cmp.Or(tgt, last.tgt), keys: keys, at: time.Now(), err: err}
-		l.mu.Lock()
-		l.last = last
-		l.mu.Unlock()
+	case !last.tgt.validFor(0) && !last.wasRefused() && last.at.Before(asked):
+		// The KDC may be back, and a NameNode aborts if the download for its recovery fails.
+		brief, cancel := context.WithTimeout(ctx, briefTimeout)
+		defer cancel()
+		_ = l.attempt(brief, keys) // after a timeout, the last error still applies
 	}
+	last := l.lastAttempt()
 	if last.err != nil && !last.tgt.validFor(0) {
 		return nil, last.err
 	}
 	return last.tgt, nil
+}
+
+// attempt logs in and records the outcome. If ctx ends first, it returns the error instead of recording it, since a
+// caller with more time might succeed. The caller must hold loginSem.
+func (l *Login) attempt(ctx context.Context, keys *keyring) error {
+	began, previous := time.Now(), l.lastAttempt().tgt
+	tgt, err := l.kdcs.logIn(ctx, l.principal, l.keytab)
+	if err != nil {
+		err = fmt.Errorf("%s cannot log in with %s: %w", l.principal, l.keytab.path, err)
+		if ctx.Err() != nil {
+			return err
+		}
+	}
+	if l.Observe != nil {
+		l.Observe(time.Since(began), previous != nil, err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.last = loginAttempt{tgt: cmp.Or(tgt, previous), keys: keys, at: time.Now(), err: err}
+	return nil
 }
 
 // MarkStale marks the cached ticket for service as stale, so that Initiate tries to replace it. Call it when the
@@ -198,7 +213,7 @@ func (l *Login) serviceTicket(ctx context.Context, service string) (*ticket, err
 	}
 	if valid {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, replaceTimeout)
+		ctx, cancel = context.WithTimeout(ctx, briefTimeout)
 		defer cancel()
 	}
 	t, err := l.newTicket(ctx, parseName(service))
