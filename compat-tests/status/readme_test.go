@@ -40,8 +40,7 @@ func TestStatus_AsInReadme(t *testing.T) {
 		time.Sleep(2 * time.Second) // Let the restarted node fall behind.
 		p.StopLoad()
 
-		advice, _ := o.Status()
-		got := advice
+		got, _ := o.Status()
 		for i, j := range p.Journals {
 			got = strings.ReplaceAll(got, j.RPC, fmt.Sprintf("jn%d:8485", i+1))
 		}
@@ -52,12 +51,7 @@ func TestStatus_AsInReadme(t *testing.T) {
 			t.Errorf("the README has\n%s", want)
 		}
 		o.Writer, _ = o.Roles()
-		o.PasteSteps(advice)
-		o.Await("the restarted node has caught up", func() bool {
-			_, ok := o.Status()
-			return ok
-		})
-		o.RequireSuccess()
+		o.FollowAdvice()
 	})
 }
 

@@ -318,6 +318,7 @@ func (o *Operator) Repair() {
 		}
 		if strings.Contains(text, "journalnode status  # run this again when") {
 			waits++
+			time.Sleep(500 * time.Millisecond) // A node waits 5 s before it downloads a new gap.
 		} else {
 			steps++
 		}
