@@ -121,14 +121,15 @@ func (a loginAttempt) isDue(keys *keyring, rejected *ticket) bool {
 	return a.tgt.needsRenewal() || (a.tgt == rejected && since >= refusedRetryDelay)
 }
 
-// Renew logs in if a login is due, and returns the error of the most recent attempt.
+// Renew logs in under the same conditions as a request for a ticket, and returns the error of the most recent attempt.
 func (l *Login) Renew(ctx context.Context) error {
 	_, err := l.getTGT(ctx, nil)
 	return cmp.Or(err, l.lastAttempt().err)
 }
 
-// getTGT returns the ticket-granting ticket, logging in first if a login is due. If rejected is not nil, it is a
-// ticket-granting ticket that the KDC has just refused.
+// getTGT returns the ticket-granting ticket, logging in first if a login is due, or if there is no valid ticket and the
+// KDC has not refused the last login. If rejected is not nil, it is a ticket-granting ticket that the KDC has just
+// refused.
 func (l *Login) getTGT(ctx context.Context, rejected *ticket) (*ticket, error) {
 	if l.cachePath != "" {
 		return l.rereadCache()

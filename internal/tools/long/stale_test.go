@@ -8,7 +8,7 @@ import (
 // TestIsStale: a commit makes only those parts stale that can depend on the change.
 func TestIsStale(t *testing.T) {
 	const (
-		parts = "status failover go packages-12 kubernetes"
+		parts = "status failover go packages-12 kubernetes newcomer"
 		page  = "# Title\n\nA tpyo.\n\n    make run\n\n<!-- run: stop -->\n```sh\nkill\n```\n\nAnother tpyo, and a `message`.\n\n```\ndone\n```\n"
 	)
 	p := newProject(t, "")
@@ -16,19 +16,20 @@ func TestIsStale(t *testing.T) {
 		{"docs/log.md", "kill", ""},
 		{"CHANGELOG.md", "Title", ""},
 		{"README.md", "tpyo", ""},
-		{"README.md", "make", "status"},
+		{"README.md", "make", "status newcomer"},
 		{"docs/operations.md", "tpyo", ""},
-		{"docs/operations.md", "kill", "status failover packages-12 kubernetes"},
+		{"docs/operations.md", "kill", "status failover packages-12 kubernetes newcomer"},
 		{"docs/troubleshooting.md", "tpyo", "status"},
-		{"docs/install.md", "stop", "packages-12"},
-		{"VERSION", "tpyo", "packages-12 kubernetes"},
-		{"compat-tests/hadoop/site.go", "tpyo", "status failover kubernetes"},
+		{"docs/install.md", "stop", "packages-12 newcomer"},
+		{"VERSION", "tpyo", "packages-12 kubernetes newcomer"},
+		{"compat-tests/hadoop/site.go", "tpyo", "status failover kubernetes newcomer"},
 		{"compat-tests/failover/manual_test.go", "tpyo", "failover"},
 		{"sim-tests/world_test.go", "tpyo", ""},
 		{"syncer/syncer_test.go", "tpyo", "go"},
 		{"internal/admin/remedy/testdata/advice.txtar", "tpyo", "go"},
 		{"scripts/f2fs-test.sh", "tpyo", "go"},
 		{"scripts/package-test.sh", "tpyo", "packages-12"},
+		{"scripts/restart-test.sh", "tpyo", "newcomer"},
 		{"syncer/syncer.go", "tpyo", parts},
 		{"unknown/file", "tpyo", parts},
 	} {
