@@ -9,10 +9,12 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/core/storage"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // intakeFiles is the path prefix of the source files whose syncs TestManuallyAddedSegments covers. The model cannot
@@ -30,7 +32,7 @@ type addedSegment struct {
 // if the journal does neither, or if a power cut would undo the decision.
 func (p addedSegment) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
 	t.Helper()
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	w, err := newWorld(mem)
 	must(t, err)
 	must(t, w.run(steps(oneFinal(), []step{setCommitted(19), start(20), write(20, 20, 21, small)})))
@@ -46,7 +48,7 @@ func (p addedSegment) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
 	}
 	disk := &struct{ vfs.FS }{mem}
 	env.FS = disk
-	j, err := journal.OpenJournal(env, "ns1", journalRoot)
+	j, err := jnserver.OpenJournal(env, "ns1", journalRoot)
 	must(t, err)
 	defer func() { _ = j.Close() }()
 
@@ -60,7 +62,7 @@ func (p addedSegment) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
 	}
 
 	var unmarked error
-	disk.FS = wrap(vfs.Inject(mem, func(op vfs.Op) error {
+	disk.FS = wrap(memfs.Inject(mem, func(op memfs.Op) error {
 		if strings.HasSuffix(op.To, storage.SuffixRejected) {
 			if epoch, _ := smallfile.Read(mem.CrashClone(nil), journalRoot+"/current/gojn.refused"); string(epoch) != "1\n" {
 				unmarked = fmt.Errorf("%s is rejected before the writer's epoch is durable in gojn.refused", name)
@@ -117,14 +119,14 @@ func TestManuallyAddedSegments(t *testing.T) {
 			}
 		}
 		for n, reached := 1, true; reached; n++ {
-			var failed vfs.Op
+			var failed memfs.Op
 			err := p.run(t, func(fsys vfs.FS) vfs.FS {
-				return vfs.Inject(fsys, func(op vfs.Op) error {
+				return memfs.Inject(fsys, func(op memfs.Op) error {
 					if op.N != n {
 						return nil
 					}
 					failed = op
-					return &vfs.Lost{Err: syscall.EIO}
+					return &memfs.Lost{Err: syscall.EIO}
 				})
 			})
 			reached = failed.Kind != ""

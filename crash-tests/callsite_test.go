@@ -113,7 +113,7 @@ var productLines = sync.OnceValue(func() map[string]string {
 // eachProductFile parses each non-test file of the core, its helper packages and the extensions, and calls do with the
 // file's path in the module. It panics on a syntax error, which the compiler would already have rejected.
 func eachProductFile(do func(where string, fset *token.FileSet, file *ast.File)) {
-	for _, pkg := range []string{"internal/core/*", "internal/extension/*", "storage/smallfile", "storage/reserve"} {
+	for _, pkg := range []string{"internal/core/*", "jnserver/*", "storage/smallfile", "jnserver/extension/fulldisk"} {
 		names, err := filepath.Glob("../" + pkg + "/*.go")
 		if err != nil {
 			panic(err)

@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // check opens a journal on a disk left by a power cut and compares it with the model. A new writer then takes over,
 // recovers, writes and finalizes a segment. The error names the violated guarantee. check modifies disk but not the
 // model.
-func (l *model) check(disk *vfs.Mem) error {
+func (l *model) check(disk *memfs.Mem) error {
 	if l.violation != nil {
 		return l.violation
 	}
@@ -27,7 +28,7 @@ func (l *model) afterRestart() *model {
 
 // checkRestarted implements check. It modifies the receiver, which must come from afterRestart, and opens the journal
 // through fsys. If changed is not nil, it reports whether opening the journal changed the durable contents of disk.
-func (l *model) checkRestarted(disk *vfs.Mem, fsys vfs.FS, changed func() bool) error {
+func (l *model) checkRestarted(disk *memfs.Mem, fsys vfs.FS, changed func() bool) error {
 	if err := l.checkStartedSegments(disk); err != nil {
 		return err
 	}
@@ -55,7 +56,7 @@ func (l *model) checkRestarted(disk *vfs.Mem, fsys vfs.FS, changed func() bool) 
 }
 
 // checkDurable checks that the guarantees would hold if a power cut now discarded all unsynced changes on disk.
-func (l *model) checkDurable(disk *vfs.Mem) error {
+func (l *model) checkDurable(disk *memfs.Mem) error {
 	left := disk.CrashClone(nil)
 	after := l.afterRestart()
 	w, err := openWorld(left, after)

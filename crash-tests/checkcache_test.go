@@ -10,8 +10,9 @@ import (
 	"slices"
 	"sync"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A checkCache caches the results of checking disks against models. The journal is deterministic, so the same disk
@@ -36,7 +37,7 @@ func (s *checkCache) distinct() int {
 }
 
 // check is like model.check, but applies s.wrap to the disk and caches the result.
-func (s *checkCache) check(l *model, disk *vfs.Mem) error {
+func (s *checkCache) check(l *model, disk *memfs.Mem) error {
 	if l.violation != nil {
 		return l.violation
 	}
@@ -75,7 +76,7 @@ type digest struct {
 }
 
 // disk hashes the names, modes, contents and hard links on a disk, which must have no unsynced changes.
-func (d *digest) disk(m *vfs.Mem) (uint64, error) {
+func (d *digest) disk(m *memfs.Mem) (uint64, error) {
 	var h maphash.Hash
 	h.SetSeed(d.seed)
 	d.ids = make(map[any]uint64)
@@ -83,7 +84,7 @@ func (d *digest) disk(m *vfs.Mem) (uint64, error) {
 	return h.Sum64(), err
 }
 
-func (d *digest) directory(h *maphash.Hash, m *vfs.Mem, dir string) error {
+func (d *digest) directory(h *maphash.Hash, m *memfs.Mem, dir string) error {
 	entries, err := m.ReadDir(dir)
 	if err != nil {
 		return err
@@ -112,7 +113,7 @@ func (d *digest) directory(h *maphash.Hash, m *vfs.Mem, dir string) error {
 	return nil
 }
 
-func (d *digest) content(h *maphash.Hash, m *vfs.Mem, name string) error {
+func (d *digest) content(h *maphash.Hash, m *memfs.Mem, name string) error {
 	f, err := m.OpenFile(name, 0, 0)
 	if err != nil {
 		return err

@@ -3,7 +3,7 @@ package crashtests
 import (
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // An outcome describes how a call ended.

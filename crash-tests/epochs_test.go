@@ -1,7 +1,7 @@
 package crashtests
 
 import (
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"syscall"
 
-	"gojn/internal/core/storage"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // Some syncs run only after another sync has failed, when the journal is about to rely on data that is visible but may
@@ -44,11 +44,11 @@ func exploreFailedSyncs(sc scenario, mu *syncSkipper, same *checkCache) (runs in
 func failSync(
 	sc scenario, i, n int, keep func() bool, mu *syncSkipper, same *checkCache, after func(*world, step) []func() error,
 ) (failed bool, err error) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	armed, count := false, 0
 	disk := &skipFS{m: mu, quiet: true}
 	behind := func() {} // called before each operation
-	disk.FS = vfs.Inject(mem, func(op vfs.Op) error {
+	disk.FS = memfs.Inject(mem, func(op memfs.Op) error {
 		if !armed || !slices.Contains([]string{"sync", "syncdata", "syncdir"}, op.Kind) {
 			return nil
 		}
@@ -57,9 +57,9 @@ func failSync(
 		}
 		failed = true
 		disk.quiet = false // Record only the syncs that follow the failure.
-		return &vfs.Lost{Err: syscall.EIO, Keep: keep}
+		return &memfs.Lost{Err: syscall.EIO, Keep: keep}
 	})
-	w, err := newWorld(vfs.Inject(disk, func(vfs.Op) error { behind(); return nil }))
+	w, err := newWorld(memfs.Inject(disk, func(memfs.Op) error { behind(); return nil }))
 	if err != nil {
 		return false, err
 	}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/editlog"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // checkGuarantees checks the guarantees given so far against what readers see, what a new process would find, and what
@@ -129,7 +129,7 @@ func (r *faultRun) checkAgainstDisk() error {
 // committedFileFailed reports whether an operation on the committed-txid file failed, in which case the value in memory
 // may be higher than the value on disk.
 func (r *faultRun) committedFileFailed() bool {
-	return slices.ContainsFunc(r.disk.failedOps, func(op vfs.Op) bool { return path.Base(op.Path) == "committed-txid" })
+	return slices.ContainsFunc(r.disk.failedOps, func(op memfs.Op) bool { return path.Base(op.Path) == "committed-txid" })
 }
 
 // checkManifestReadable checks that each segment in the manifest can be read and, unless the scenario corrupted it,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"syscall"
 
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A fault describes a disk failure that begins at one operation.
@@ -14,14 +14,14 @@ type fault struct {
 	name string
 	err  error // an errno, possibly wrapped in a vfs.Torn or vfs.Lost
 	// persistsFor reports whether op fails while the fault lasts. If lasting is nil, only a single operation fails.
-	persistsFor func(op vfs.Op) bool
+	persistsFor func(op memfs.Op) bool
 }
 
 func (f fault) String() string { return f.name }
 
 // transientFaults returns the faults that affect op alone: the errors that the kernel may return for it, short writes,
 // and syncs that fail as on Linux, which marks the unwritten pages clean.
-func transientFaults(op vfs.Op, seed uint64) []fault {
+func transientFaults(op memfs.Op, seed uint64) []fault {
 	r := rand.New(rand.NewPCG(seed, uint64(op.N)))
 	var list []fault
 	for _, errno := range errnos(op.Kind) {
@@ -29,7 +29,7 @@ func transientFaults(op vfs.Op, seed uint64) []fault {
 	}
 	short := func(errno syscall.Errno) {
 		n := 1 + r.IntN(1<<(1+r.IntN(20))) // any order of magnitude up to 1 MiB, the size of the padding
-		list = append(list, fault{name: fmt.Sprintf("%v after %d bytes", errno, n), err: &vfs.Torn{Bytes: n, Err: errno}})
+		list = append(list, fault{name: fmt.Sprintf("%v after %d bytes", errno, n), err: &memfs.Torn{Bytes: n, Err: errno}})
 	}
 	switch op.Kind {
 	case "writeat":
@@ -37,8 +37,8 @@ func transientFaults(op vfs.Op, seed uint64) []fault {
 		short(syscall.ENOSPC)
 	case "sync", "syncdata":
 		list = append(list,
-			fault{name: "EIO, all pages lost", err: &vfs.Lost{Err: syscall.EIO}},
-			fault{name: "EIO, some pages lost", err: &vfs.Lost{Err: syscall.EIO, Keep: func() bool { return r.IntN(2) == 0 }}})
+			fault{name: "EIO, all pages lost", err: &memfs.Lost{Err: syscall.EIO}},
+			fault{name: "EIO, some pages lost", err: &memfs.Lost{Err: syscall.EIO, Keep: func() bool { return r.IntN(2) == 0 }}})
 	}
 	return list
 }
@@ -60,7 +60,7 @@ func errnos(kind string) []syscall.Errno {
 }
 
 // faultsOf returns all faults to try at op, both transient and persistent.
-func faultsOf(op vfs.Op, seed uint64) []fault {
+func faultsOf(op memfs.Op, seed uint64) []fault {
 	list := transientFaults(op, seed)
 	for _, f := range persistentFaults() {
 		if f.persistsFor(op) { // Otherwise the fault would first take effect at a later operation.
@@ -74,9 +74,9 @@ func faultsOf(op vfs.Op, seed uint64) []fault {
 // read-only, and a disk that accepts writes but fails to sync them.
 func persistentFaults() []fault {
 	return []fault{
-		{name: "disk gone", err: syscall.EIO, persistsFor: func(op vfs.Op) bool { return op.Kind != "close" }},
+		{name: "disk gone", err: syscall.EIO, persistsFor: func(op memfs.Op) bool { return op.Kind != "close" }},
 		{name: "read-only", err: syscall.EROFS, persistsFor: failsWhenReadOnly},
-		{name: "no sync", err: &vfs.Lost{Err: syscall.EIO}, persistsFor: func(op vfs.Op) bool {
+		{name: "no sync", err: &memfs.Lost{Err: syscall.EIO}, persistsFor: func(op memfs.Op) bool {
 			return strings.HasPrefix(op.Kind, "sync")
 		}},
 	}
@@ -84,7 +84,7 @@ func persistentFaults() []fault {
 
 // failsWhenReadOnly reports whether op fails on a file system that has become read-only. Syncs fail too, because data
 // written earlier will never reach the disk.
-func failsWhenReadOnly(op vfs.Op) bool {
+func failsWhenReadOnly(op memfs.Op) bool {
 	switch op.Kind {
 	case "writeat", "truncate", "rename", "link", "mkdir", "mkdirall", "remove", "removeall", "chmod",
 		"sync", "syncdata", "syncdir":
@@ -98,13 +98,13 @@ func failsWhenReadOnly(op vfs.Op) bool {
 // A faultInjector injects a fault into a file system through its hook method. It is not safe for concurrent use.
 type faultInjector struct {
 	armed     bool
-	seen      []vfs.Op // operations seen while armed
-	failAt    int      // 1-based index in seen of the first operation to fail, or 0 for none
+	seen      []memfs.Op // operations seen while armed
+	failAt    int        // 1-based index in seen of the first operation to fail, or 0 for none
 	fault     fault
-	failedOps []vfs.Op // operations that failed
+	failedOps []memfs.Op // operations that failed
 }
 
-func (b *faultInjector) hook(op vfs.Op) error {
+func (b *faultInjector) hook(op memfs.Op) error {
 	if !b.armed {
 		return nil
 	}
@@ -127,9 +127,9 @@ func (b *faultInjector) errno() syscall.Errno {
 	switch err := b.fault.err.(type) { //nolint:errorlint // it is the fault's own, not wrapped
 	case syscall.Errno:
 		return err
-	case *vfs.Torn:
+	case *memfs.Torn:
 		return err.Err.(syscall.Errno) //nolint:errorlint,forcetypeassert // see once
-	case *vfs.Lost:
+	case *memfs.Lost:
 		return err.Err.(syscall.Errno) //nolint:errorlint,forcetypeassert // see once
 	}
 	return 0

@@ -6,9 +6,10 @@ import (
 	"math/rand/v2"
 	"strings"
 
-	"gojn/internal/core/storage"
-	"gojn/storage/reserve"
+	"gojn/jnserver/extension/fulldisk"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A faultRun runs one scenario with one injected fault.
@@ -16,14 +17,14 @@ type faultRun struct {
 	s     scenario
 	n     int
 	cache *checkCache
-	mem   *vfs.Mem
+	mem   *memfs.Mem
 	disk  *faultInjector
 	w     *world
 	count faultCount
 }
 
 func newFaultRun(s scenario, n int, f fault, same *checkCache) *faultRun {
-	r := &faultRun{s: s, n: n, cache: same, mem: vfs.NewMem(), disk: &faultInjector{failAt: n, fault: f}}
+	r := &faultRun{s: s, n: n, cache: same, mem: memfs.NewMem(), disk: &faultInjector{failAt: n, fault: f}}
 	// Pages lost in a failed sync may stay in the page cache, be evicted at the next access, or be evicted at random.
 	gone := rand.New(rand.NewPCG(seedOf(s.name+f.name), uint64(n)))
 	share := gone.IntN(3)
@@ -33,7 +34,7 @@ func newFaultRun(s scenario, n int, f fault, same *checkCache) *faultRun {
 
 // do runs the scenario and returns an error if the journal misbehaves.
 func (r *faultRun) do() (err error) {
-	if r.w, err = newWorld(vfs.Inject(r.mem, r.disk.hook)); err != nil {
+	if r.w, err = newWorld(memfs.Inject(r.mem, r.disk.hook)); err != nil {
 		return err
 	}
 	r.w.model.lostPages = true
@@ -84,7 +85,7 @@ func (r *faultRun) do() (err error) {
 
 // checkFailedStep checks the journal after step st has returned an error, then clears the fault and retries the step.
 // The hit argument lists the operations that failed during the step.
-func (r *faultRun) checkFailedStep(st step, rest []step, answer error, hit []vfs.Op) error {
+func (r *faultRun) checkFailedStep(st step, rest []step, answer error, hit []memfs.Op) error {
 	if err := r.checkErrorMessage(answer, hit); err != nil {
 		return err
 	}
@@ -137,11 +138,11 @@ func (r *faultRun) checkFailedStep(st step, rest []step, answer error, hit []vfs
 }
 
 // checkErrorMessage checks that a failed call's error mentions both the injected errno and the affected file.
-func (r *faultRun) checkErrorMessage(answer error, hit []vfs.Op) error {
+func (r *faultRun) checkErrorMessage(answer error, hit []memfs.Op) error {
 	if len(hit) == 0 {
 		return nil // The error results from an earlier failure, such as a lost segment tail.
 	}
-	if r.w.reserve != (reserve.Size{}) && vfs.NoSpace(answer) && strings.HasSuffix(hit[0].Path, "/gojn.reserve") {
+	if r.w.reserve != (fulldisk.ReserveSize{}) && vfs.NoSpace(answer) && strings.HasSuffix(hit[0].Path, "/gojn.reserve") {
 		return nil // The error reports the full disk; the health report explains why the reserve did not help.
 	}
 	text := answer.Error()

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // These constants limit the search for a violation caused by a skipped sync.
@@ -118,7 +118,7 @@ func cutPowerAfterSkips(sc scenario, mu *syncSkipper, same *checkCache) error {
 	}
 	seen := mu.count()
 	before, left, where := seen, 0, ""
-	*hook = func(op vfs.Op) error {
+	*hook = func(op memfs.Op) error {
 		if n := mu.count(); n > seen {
 			seen, left = n, maxCutsAfterSkip
 		}

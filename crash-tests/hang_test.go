@@ -10,10 +10,10 @@ import (
 	"go.uber.org/goleak"
 
 	"gojn/hadooprpc"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/errtest"
 	pb "gojn/qjournalpb"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // hangTimeout is the timeout after which a blocked call fails the test. It guards against deadlocks and is not a
@@ -35,7 +35,7 @@ func TestEachHang(t *testing.T) {
 			before := goleak.IgnoreCurrent()
 			first, step := sample(c.name, 3)
 			for n := max(first, *crashAt); ; n += step {
-				var hung vfs.Op
+				var hung memfs.Op
 				if !t.Run(fmt.Sprint(n), func(t *testing.T) { hangAt(t, c, n, watch, &hung) }) {
 					t.Fatalf("at operation %d of the call, %s\nreplay: %s", n, describe(hung),
 						replayCommand(t, fmt.Sprintf("-crash.at=%d", n)))
@@ -60,16 +60,16 @@ func TestEachHang(t *testing.T) {
 
 // hangAt makes the disk of ns1 hang from the nth operation of the call on, and checks the node's behavior. It stores
 // that operation in hung, which it leaves unchanged if the call has fewer operations.
-func hangAt(t *testing.T, c hangCase, n int, watch *stopwatch, hung *vfs.Op) {
+func hangAt(t *testing.T, c hangCase, n int, watch *stopwatch, hung *memfs.Op) {
 	disk := newHangingDisk(journalRoot)
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	node, mine, others := setUpHangTest(t, mem, disk)
 	for _, f := range c.prepare {
 		must(t, f(mine))
 	}
 	if c.closed {
 		must(t, node.node.Close())
-		node = newWiredNode(t, vfs.Inject(mem, disk.hook))
+		node = newWiredNode(t, memfs.Inject(mem, disk.hook))
 		mine, others = node.dial(t, "ns1"), node.dial(t, "ns2")
 		mine.epoch, others.epoch = 1, 1
 	}
@@ -166,9 +166,9 @@ func hangAt(t *testing.T, c hangCase, n int, watch *stopwatch, hung *vfs.Op) {
 // setUpHangTest returns a node with the journals ns1 and ns2 on mem, and a client for each. The clients share one
 // connection. Each journal contains the finalized segment 1-3 and the in-progress segment 4-8. All file operations pass
 // through the hook of disk.
-func setUpHangTest(t testing.TB, mem *vfs.Mem, disk *hangingDisk) (node *wiredNode, mine, others *nameNode) {
+func setUpHangTest(t testing.TB, mem *memfs.Mem, disk *hangingDisk) (node *wiredNode, mine, others *nameNode) {
 	t.Helper()
-	fsys := vfs.Inject(mem, disk.hook)
+	fsys := memfs.Inject(mem, disk.hook)
 	must(t, fsys.MkdirAll(editsDir, 0o755))
 	for _, dir := range []string{"/", "/data", editsDir} {
 		must(t, fsys.SyncDir(dir))
@@ -193,7 +193,7 @@ func refusedByEpoch(err error) bool {
 }
 
 // checkPromisedEpoch opens ns1 on disk and checks that its promised epoch is want.
-func checkPromisedEpoch(disk *vfs.Mem, want storage.Epoch) error {
+func checkPromisedEpoch(disk *memfs.Mem, want storage.Epoch) error {
 	w := &world{fs: newProcess(disk), model: newModel()}
 	if err := w.open(); err != nil {
 		return err

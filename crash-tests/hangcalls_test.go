@@ -12,9 +12,9 @@ import (
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // nameNode makes a NameNode's calls for one journal over one connection.

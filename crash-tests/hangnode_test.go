@@ -14,11 +14,11 @@ import (
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 	"gojn/internal/base/jmx"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
-	"gojn/jnserver/journal"
 	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A hangingDisk blocks all file operations under one directory, from a chosen operation on, until free is closed.
@@ -29,7 +29,7 @@ type hangingDisk struct {
 	seen    int // number of operations in the directory since arm was called
 	hangAt  int // 1-based index of the first operation to block, or 0 for none
 	blocked int // number of operations blocked so far
-	hung    vfs.Op
+	hung    memfs.Op
 	arrived chan struct{} // closed when the first operation blocks
 	free    chan struct{} // closed to end the hang
 }
@@ -45,7 +45,7 @@ func (d *hangingDisk) arm(n int) {
 	d.seen, d.hangAt = 0, n
 }
 
-func (d *hangingDisk) hook(op vfs.Op) error {
+func (d *hangingDisk) hook(op memfs.Op) error {
 	if !strings.HasPrefix(op.Path, d.dir) {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (d *hangingDisk) hook(op vfs.Op) error {
 }
 
 // first returns the first operation that blocked.
-func (d *hangingDisk) first() vfs.Op {
+func (d *hangingDisk) first() memfs.Op {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.hung
@@ -91,7 +91,7 @@ type wiredNode struct {
 func newWiredNode(t testing.TB, fsys vfs.FS) *wiredNode {
 	t.Helper()
 	node := jnserver.NewNode(jnserver.Config{
-		Env: journal.Env{
+		Env: jnserver.Env{
 			FS: fsys, Clock: fixedClock{}, Fetcher: otherNode{}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
 		},
 		EditsCache: 1 << 20,

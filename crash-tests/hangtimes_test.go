@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A stopwatch records response times by kind of request. It is safe for concurrent use. A nil stopwatch records
@@ -62,7 +62,7 @@ func BenchmarkResponsesWhileDiskHangs(b *testing.B) {
 	var stages []stage
 	for _, hangs := range []bool{false, true} {
 		disk := newHangingDisk(journalRoot)
-		node, mine, others := setUpHangTest(b, vfs.NewMem(), disk)
+		node, mine, others := setUpHangTest(b, memfs.NewMem(), disk)
 		s := stage{"the disk answers", node, node.dial(b, "ns1"), others}
 		if hangs {
 			s.name = "the disk hangs"

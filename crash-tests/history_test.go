@@ -8,8 +8,9 @@ import (
 	"sync"
 	"testing"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 var histories = flag.Int("crash.histories", 5000,
@@ -69,7 +70,7 @@ func (c *historyCounts) add(o historyCounts) {
 // A history generates and runs one random sequence of calls and crashes.
 type history struct {
 	r             *rand.Rand
-	mem           *vfs.Mem
+	mem           *memfs.Mem
 	wrap          func(vfs.FS) vfs.FS // optional wrapper for the node's file system
 	w             *world
 	opsUntilCrash int // mutating operations until the process dies, or negative if no crash is scheduled
@@ -87,7 +88,7 @@ func newHistory(seed uint64) *history {
 }
 
 func (h *history) run() error {
-	h.mem = vfs.NewMem()
+	h.mem = memfs.NewMem()
 	w, err := newWorld(h.disk())
 	if err != nil {
 		return err
@@ -118,7 +119,7 @@ func (h *history) disk() vfs.FS {
 	if h.wrap != nil {
 		disk = h.wrap(h.mem)
 	}
-	return vfs.Inject(disk, func(op vfs.Op) error {
+	return memfs.Inject(disk, func(op memfs.Op) error {
 		if h.opsUntilCrash == 0 {
 			return errDead
 		}

@@ -3,7 +3,7 @@ package crashtests
 import (
 	"fmt"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // This file contains the actions of a random history. Most are valid calls, made as a NameNode would make them.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"os"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

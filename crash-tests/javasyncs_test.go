@@ -16,12 +16,14 @@ import (
 
 	"google.golang.org/protobuf/encoding/protodelim"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/qjournalpb"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // This file is the positive control for the simulated disk. With only the Java JournalNode's syncs, power cuts must
@@ -149,7 +151,7 @@ func onSuccess(err error, do func()) error {
 // number of losses, indexed by the kind of power cut and then by the kind of loss.
 func countLosses(t *testing.T, on func(fs vfs.FS) journalCalls, wrap func(vfs.FS) vfs.FS) map[string]map[string]int {
 	t.Helper()
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	d, err := storage.Open(storage.Options{FS: mem, Root: javaRoot, LockOwner: "1@crash", Now: time.Now})
 	if err == nil {
 		err = errors.Join(d.Format(javaInfo, false), d.Close())
@@ -175,7 +177,7 @@ func countLosses(t *testing.T, on func(fs vfs.FS) journalCalls, wrap func(vfs.FS
 			}
 		}
 	}
-	n := on(vfs.Inject(wrap(mem), func(vfs.Op) error { cut(); return nil }))
+	n := on(memfs.Inject(wrap(mem), func(memfs.Op) error { cut(); return nil }))
 	for i, step := range script(n, &p) {
 		if err := step(); err != nil {
 			t.Fatalf("step %d: %v", i+1, err)
@@ -252,7 +254,7 @@ func syncTree(fsys vfs.FS, dir string) error {
 
 // gojnNode implements journalCalls with a journal.Journal.
 type gojnNode struct {
-	*journal.Journal
+	*jnserver.Journal
 	epoch   storage.Epoch
 	serial  int64
 	segment storage.TxID
@@ -261,8 +263,8 @@ type gojnNode struct {
 
 func newGojnNode(t *testing.T, fsys vfs.FS) *gojnNode {
 	n := &gojnNode{}
-	env := journal.Env{FS: fsys, Clock: wallClock{}, Fetcher: n, LockOwner: "1@crash"}
-	j, err := journal.OpenJournal(env, "ns1", javaRoot)
+	env := jnserver.Env{FS: fsys, Clock: wallClock{}, Fetcher: n, LockOwner: "1@crash"}
+	j, err := jnserver.OpenJournal(env, "ns1", javaRoot)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/core/storage"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // The RPCs that change state, named as in QJournalProtocol.
@@ -249,7 +250,7 @@ func joinDistinct(errs []error) error {
 }
 
 // checkJournal checks a running journal, as readers see it, against the model. It does not modify the model.
-func (l *model) checkJournal(j *journal.Journal) error {
+func (l *model) checkJournal(j *jnserver.Journal) error {
 	if l.violation != nil {
 		return l.violation
 	}
@@ -262,7 +263,7 @@ func (l *model) checkJournal(j *journal.Journal) error {
 
 // narrowToJournal resolves the uncertainty left by failed calls, by narrowing the model to the journal's visible state.
 // It returns an error if that state violates a guarantee.
-func (l *model) narrowToJournal(j *journal.Journal) error {
+func (l *model) narrowToJournal(j *jnserver.Journal) error {
 	v, err := observe(j, nil)
 	if err != nil {
 		return err

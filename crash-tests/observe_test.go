@@ -8,8 +8,9 @@ import (
 	"io/fs"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -36,7 +37,7 @@ type file struct {
 
 // observe returns a view of the journal. If fsys is not nil, it also lists the recovery records there, and directly
 // reads the segments that the journal refuses to serve.
-func observe(j *journal.Journal, fsys vfs.FS) (view, error) {
+func observe(j *jnserver.Journal, fsys vfs.FS) (view, error) {
 	v := view{Snapshot: j.Snapshot(), diskInspected: fsys != nil}
 	if !v.Formatted() {
 		return v, v.Problem
@@ -68,7 +69,7 @@ func observe(j *journal.Journal, fsys vfs.FS) (view, error) {
 	return v, err
 }
 
-func readSegment(j *journal.Journal, fsys vfs.FS, s storage.Segment) (file, error) {
+func readSegment(j *jnserver.Journal, fsys vfs.FS, s storage.Segment) (file, error) {
 	f := file{Segment: s}
 	r, err := j.OpenSegment(s.First, true)
 	if err == nil {

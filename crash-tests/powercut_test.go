@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestPowerCutAtEachOperation: a power cut before any disk operation violates no guarantee.
@@ -92,21 +93,21 @@ func seedOf(name string) uint64 {
 
 // isMutating reports whether op modifies the disk or the page cache. It excludes open, because a newly created file is
 // covered by the power cut before the next operation.
-func isMutating(op vfs.Op) bool {
+func isMutating(op memfs.Op) bool {
 	return slices.Contains([]string{"writeat", "truncate", "sync", "syncdata", "syncdir", "rename", "remove", "removeall",
 		"link", "mkdir", "mkdirall", "chmod"}, op.Kind)
 }
 
 // setUp creates a world and runs the scenario's setup in it. The caller can set *hook to intercept later mutating
 // operations.
-func (e *explorer) setUp(s scenario) (mem *vfs.Mem, w *world, hook *func(vfs.Op) error, err error) {
-	mem = vfs.NewMem()
-	hook = new(func(vfs.Op) error)
+func (e *explorer) setUp(s scenario) (mem *memfs.Mem, w *world, hook *func(memfs.Op) error, err error) {
+	mem = memfs.NewMem()
+	hook = new(func(memfs.Op) error)
 	disk := vfs.FS(mem)
 	if e.wrap != nil {
 		disk = e.wrap(mem)
 	}
-	w, err = newWorld(vfs.Inject(disk, func(op vfs.Op) error {
+	w, err = newWorld(memfs.Inject(disk, func(op memfs.Op) error {
 		if *hook != nil && isMutating(op) {
 			return (*hook)(op)
 		}
@@ -131,7 +132,7 @@ func (e *explorer) cutPowerAtEach(s scenario) {
 		return
 	}
 	where := ""
-	*hook = func(op vfs.Op) error {
+	*hook = func(op memfs.Op) error {
 		if !e.stopped() {
 			e.checkPowerCut(s, fmt.Sprintf("%s, power cut before operation %d, %s", where, op.N, describe(op)), mem, w)
 		}
@@ -150,7 +151,7 @@ func (e *explorer) cutPowerAtEach(s scenario) {
 	}
 }
 
-func describe(op vfs.Op) string {
+func describe(op memfs.Op) string {
 	text := op.Kind + " " + op.Path
 	if op.To != "" {
 		text += " to " + op.To
@@ -160,7 +161,7 @@ func describe(op vfs.Op) string {
 
 // checkPowerCut checks the disks that a power cut could leave now, keeping none, all, and various subsets of the
 // unsynced changes.
-func (e *explorer) checkPowerCut(s scenario, where string, mem *vfs.Mem, w *world) {
+func (e *explorer) checkPowerCut(s scenario, where string, mem *memfs.Mem, w *world) {
 	e.report.Points++
 	if err := w.recordVisible(); err != nil {
 		e.recordViolation(s, where, err)
@@ -238,7 +239,7 @@ func (e *explorer) killAtEach(s scenario) {
 			return // The run without kills has already reported this error.
 		}
 		count, dead := 0, false
-		*hook = func(vfs.Op) error {
+		*hook = func(memfs.Op) error {
 			if count++; count >= n {
 				dead = true
 				return errDead
@@ -261,9 +262,9 @@ func (e *explorer) killAtEach(s scenario) {
 	}
 }
 
-func (e *explorer) restartAndCheck(s scenario, where string, mem *vfs.Mem, w *world, hook *func(vfs.Op) error) error {
+func (e *explorer) restartAndCheck(s scenario, where string, mem *memfs.Mem, w *world, hook *func(memfs.Op) error) error {
 	opening := true
-	*hook = func(op vfs.Op) error {
+	*hook = func(op memfs.Op) error {
 		if opening && !e.stopped() {
 			e.checkPowerCutDuringOpen(s, fmt.Sprintf("%s, power cut while it starts again, before %s", where, describe(op)), mem, w)
 		}
@@ -298,7 +299,7 @@ func (e *explorer) restartAndCheck(s scenario, where string, mem *vfs.Mem, w *wo
 
 // checkPowerCutDuringOpen is like checkPowerCut for a journal that is still opening and cannot be queried. It checks
 // fewer disks.
-func (e *explorer) checkPowerCutDuringOpen(s scenario, where string, mem *vfs.Mem, w *world) {
+func (e *explorer) checkPowerCutDuringOpen(s scenario, where string, mem *memfs.Mem, w *world) {
 	e.report.Points++
 	for _, keep := range []func() bool{nil, allBut(1), allBut(2)} {
 		left := mem.CrashReordered(keep)

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"syscall"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/core/storage"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestRemovalsAreSafeInAnyOrder: a purge, a discard and a rollback violate no guarantee, whichever subset of their
@@ -64,7 +64,7 @@ func cutPowerDuringRemovals(t *testing.T, s scenario, same *checkCache) {
 				}
 			}
 		}
-		*hook = func(op vfs.Op) error {
+		*hook = func(op memfs.Op) error {
 			cutPower("before " + describe(op))
 			return nil
 		}
@@ -77,7 +77,7 @@ func cutPowerDuringRemovals(t *testing.T, s scenario, same *checkCache) {
 
 // syncTruncations syncs the finalized segments. Each sector of their removed padding would otherwise double the number of
 // disks to check. TestPowerCutAtEachOperation covers those sectors.
-func syncTruncations(mem *vfs.Mem) error {
+func syncTruncations(mem *memfs.Mem) error {
 	for _, dir := range []string{journalRoot + "/current/", journalRoot + "/previous/"} {
 		entries, _ := mem.ReadDir(dir) // previous/ exists only during an upgrade.
 		for _, e := range entries {
@@ -97,7 +97,7 @@ func syncTruncations(mem *vfs.Mem) error {
 }
 
 // repeatStep restarts the node on disk, repeats the step, and checks that the result survives another power cut.
-func repeatStep(st step, before *model, disk *vfs.Mem) error {
+func repeatStep(st step, before *model, disk *memfs.Mem) error {
 	w, err := openWorld(disk, before.afterRestart())
 	if err != nil {
 		return err
@@ -111,8 +111,8 @@ func repeatStep(st step, before *model, disk *vfs.Mem) error {
 
 // everyCrash yields each disk that a power cut can leave now, along with which of the unsynced changes the disk has
 // kept. Only the first limit changes vary independently. The later ones share the fate of the last of those.
-func everyCrash(mem *vfs.Mem, limit int) iter.Seq2[[]bool, *vfs.Mem] {
-	return func(yield func([]bool, *vfs.Mem) bool) {
+func everyCrash(mem *memfs.Mem, limit int) iter.Seq2[[]bool, *memfs.Mem] {
+	return func(yield func([]bool, *memfs.Mem) bool) {
 		var kept []bool
 		for {
 			asked := 0

@@ -8,10 +8,10 @@ import (
 	"os"
 	"slices"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journaltest"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // corruptSegment returns a step that durably flips a bit in the last transaction of a finalized segment, affecting all
@@ -95,7 +95,7 @@ func (w *world) replaceDamaged(good peerSegment) (replaced bool, err error) {
 	}
 	w.holder = &quorum.Holder{Finalized: true, Last: good.last}
 	defer func() { w.holder = nil }()
-	return true, w.j.Repair(context.Background(), good.first, journaltest.FetchBytes(append(header(layout), good.frames...)))
+	return true, w.j.Repair(context.Background(), good.first, jnservertest.FetchBytes(append(header(layout), good.frames...)))
 }
 
 // Holders returns the peer's copy of the segment during a repair step, and an error at other times.

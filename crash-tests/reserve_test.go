@@ -1,6 +1,8 @@
 package crashtests
 
-import "gojn/storage/reserve"
+import (
+	"gojn/jnserver/extension/fulldisk"
+)
 
 // reserveScenarios returns scenarios in which the journal reserves disk space for one small file. A write that hits a
 // full disk releases the reserve, and the next segment or download restores it. The other scenarios run without a
@@ -37,7 +39,7 @@ func diskFull(n int) step {
 // withReserve restarts the node with a reserve.
 func withReserve() step {
 	return step{"reserve", func(w *world) error {
-		w.reserve = reserve.Size{Promises: 64 << 10}
+		w.reserve = fulldisk.ReserveSize{Promises: 64 << 10}
 		return w.restart()
 	}}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A scenario is a fixed sequence of RPCs. Failures are injected only into its steps, because other scenarios cover the

@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 const small = 10

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A state is one possible state of a journal, given the requests and responses so far. Models share their states' maps,

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/fetch"
-	"gojn/jnserver/journal"
+	"gojn/jnserver/extension/fetch"
+	"gojn/storage"
 )
 
 // opSync stands for the syncer's download of finalized segments from peers. It is not an RPC.
@@ -61,12 +60,12 @@ func (w *world) runSyncRound(c call) (ready []*fetch.Download, err error) {
 	if err != nil {
 		return nil, err
 	}
-	offer := journal.SyncOffer{}
+	offer := fetch.SyncOffer{}
 	for _, s := range c.group {
 		offer.Segments = append(offer.Segments, storage.Range{First: s.first, Last: s.last})
 		offer.Committed = max(offer.Committed, s.last)
 	}
-	plan, err := w.j.PlanSync([]journal.SyncOffer{offer})
+	plan, err := w.j.PlanSync([]fetch.SyncOffer{offer})
 	if err != nil {
 		return nil, err
 	}

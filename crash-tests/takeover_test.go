@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // takeOverAfterFault acts like a NameNode that becomes active after the node's disk has failed and recovered, without a

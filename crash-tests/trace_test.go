@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A trace records which scenarios reach each sync site when no sync is skipped.
@@ -87,9 +87,9 @@ func (r *recorder) listOf(p *siteScenarios, m *syncSkipper) *[]*tracedScenario {
 }
 
 func (r *recorder) record(same *checkCache) error {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	running := false
-	w, err := newWorld(vfs.Inject(r.steps.wrap(mem), func(op vfs.Op) error {
+	w, err := newWorld(memfs.Inject(r.steps.wrap(mem), func(op memfs.Op) error {
 		if !running || !isMutating(op) {
 			return nil
 		}
@@ -120,7 +120,7 @@ func (r *recorder) record(same *checkCache) error {
 // syncCalls returns the file:line of each sync call in package storage, its helper packages and the extensions.
 func syncCalls() (lines []string) {
 	eachProductFile(func(where string, fset *token.FileSet, file *ast.File) {
-		if strings.HasPrefix(where, "internal/core/journal/") {
+		if strings.HasPrefix(where, "jnserver/journal/") {
 			return // Package journal syncs only through storage.SegmentWriter.
 		}
 		ast.Inspect(file, func(n ast.Node) bool {

@@ -9,10 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver"
+	"gojn/jnserver/extension/fulldisk"
 	"gojn/jnserver/journal"
-	"gojn/storage/reserve"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -32,10 +33,10 @@ type world struct {
 	damaged        storage.TxID   // first txid of the segment that a step has corrupted
 	holder         *quorum.Holder // the other node's copy for a repair
 	fs             *process       // wraps the file system passed to newWorld or openWorld
-	j              *journal.Journal
+	j              *jnserver.Journal
 	model          *model
 	syncedWrites   bool // dfs.namenode.edits.noeditlogchannelflush
-	reserve        reserve.Size
+	reserve        fulldisk.ReserveSize
 	epoch          storage.Epoch
 	serial         int64
 	committed      storage.TxID // the committed txid that requests carry, or 0 for none
@@ -69,7 +70,7 @@ func openWorld(fsys vfs.FS, l *model) (*world, error) {
 }
 
 func (w *world) open() error {
-	j, err := journal.OpenJournal(w.env(), "ns1", journalRoot)
+	j, err := jnserver.OpenJournal(w.env(), "ns1", journalRoot)
 	if err != nil {
 		return fmt.Errorf("open: %w", err)
 	}
@@ -77,8 +78,8 @@ func (w *world) open() error {
 	return nil
 }
 
-func (w *world) env() journal.Env {
-	return journal.Env{
+func (w *world) env() jnserver.Env {
+	return jnserver.Env{
 		FS: w.fs, Clock: fixedClock{}, Fetcher: peer{w}, Holders: peer{w}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
 		SyncedWrites: w.syncedWrites, Reserve: w.reserve, Background: w.background, Padding: padding(),
 		GrowAhead: func(string) float64 { return 1.0 / 3 },

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/internal/base/loglimit"
+	"gojn/internal/base/logging"
 )
 
 // A Server serves Hadoop IPC version 9. Set Config and register all protocols before calling any other method; the
@@ -24,7 +24,7 @@ type Server struct {
 	cfg          Config    // Config with defaults
 	protocols    map[string]*Protocol
 	startTime    time.Time        // zero point of the clock method
-	limitedLog   *loglimit.Logger // rate-limits messages that clients can trigger at will
+	limitedLog   *logging.Limited // rate-limits messages that clients can trigger at will
 	memory       *memoryLimiter
 	scheduler    *scheduler
 	ctx          context.Context // passed to handlers; canceled by Close
@@ -66,7 +66,7 @@ func (s *Server) init() {
 		}
 		s.protocols[MetaProtocol] = s.metaService()
 		s.startTime = time.Now()
-		s.limitedLog = loglimit.New(s.cfg.Logger, time.Minute, 1024, time.Now)
+		s.limitedLog = logging.NewLimited(s.cfg.Logger, time.Minute, 1024, time.Now)
 		s.memory = newMemoryLimiter(&s.cfg)
 		s.scheduler = &scheduler{handlers: s.cfg.Handlers, maxRunning: s.cfg.MaxRunning, keys: map[string]*queue{}}
 		s.ctx, s.cancel = context.WithCancel(context.Background())

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // A WriterCall records a call from the active NameNode, or from a NameNode that is becoming active.

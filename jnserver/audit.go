@@ -2,8 +2,6 @@ package jnserver
 
 import (
 	"fmt"
-
-	"gojn/jnserver/journal"
 )
 
 // An AuditRecord describes a call that can remove or replace edits or the promised epoch: a format, discard, purge,
@@ -36,7 +34,7 @@ func (n *Node) audit(c call, op, detail string, run func() error) error {
 	return record.Err
 }
 
-func describeJournal(j *journal.Journal) string {
+func describeJournal(j *Journal) string {
 	s := j.Snapshot()
 	if !s.Formatted() {
 		return "not formatted"

@@ -6,15 +6,15 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestAudit: each call that can remove or replace edits or the promised epoch produces one audit record, even if it is
 // refused. Other calls produce none.
 func TestAudit(t *testing.T) {
-	cfg := newConfig(vfs.NewMem(), fetchBytes(segmentFile(4, 6)))
+	cfg := newConfig(memfs.NewMem(), fetchBytes(segmentFile(4, 6)))
 	var records []jnserver.AuditRecord
 	cfg.Audit = func(r jnserver.AuditRecord) { records = append(records, r) }
 	c := nameNode(t, newClient(t, newNode(t, cfg)), "ns1")

@@ -12,9 +12,9 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 type storageInfoProto = pb.StorageInfoProto

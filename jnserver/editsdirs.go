@@ -8,10 +8,8 @@ import (
 	"path"
 	"slices"
 
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-
-	core "gojn/internal/core/journal"
+	"gojn/storage"
 )
 
 // EditsDirs returns the configured edits directories, sorted and without duplicates. It omits relative paths, which are
@@ -156,6 +154,6 @@ func (n *Node) OpenFound(f Found) error {
 	if err != nil {
 		return err
 	}
-	core.AwaitOpen(j.Snapshot())
+	journal.AwaitOpen(j.Snapshot())
 	return j.Snapshot().Problem
 }

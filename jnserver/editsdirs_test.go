@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/jnserver"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestNameserviceDirectories: a call that specifies a nameservice uses that nameservice's directory. A call without
@@ -23,7 +23,7 @@ func TestNameserviceDirectories(t *testing.T) {
 		"given wins over existing":    {"/dir-b/ns1", "a", "/dir-a/ns1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mem := vfs.NewMem()
+			mem := memfs.NewMem()
 			if c.existing != "" {
 				copyFixture(t, mem, "3.4.2", c.existing+"/current")
 			}
@@ -45,7 +45,7 @@ func TestNameserviceDirectories(t *testing.T) {
 // TestFound: a journal is opened at startup only if its location is unambiguous. If its nameservice now has a different
 // directory, or it exists in two, it stays closed until a call specifies the nameservice (Java JournalNode.getLogDir).
 func TestFound(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	for _, dir := range []string{
 		editsDir + "/moved", "/new/moved", // also where it was before
 		editsDir + "/fresh", // its own directory has nothing yet
@@ -97,7 +97,7 @@ func TestFound(t *testing.T) {
 // TestFound_WithoutVersion: a journal that lost its VERSION is opened at the start, so that Health reports it before a
 // client asks.
 func TestFound_WithoutVersion(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	copyFixture(t, mem, "3.4.2", editsDir+"/ns1/current")
 	must(t, mem.Remove(editsDir+"/ns1/current/VERSION"))
 	must(t, mem.MkdirAll(editsDir+"/other/current", 0o700))
@@ -115,10 +115,10 @@ func TestFound_WithoutVersion(t *testing.T) {
 
 // TestOpenFoundLooksAtItsOwnDiskOnly: a hung disk does not block a journal that was found on another disk.
 func TestOpenFoundLooksAtItsOwnDiskOnly(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	copyFixture(t, mem, "3.4.2", "/good/ns2/current")
-	var touched []vfs.Op
-	cfg := newConfig(vfs.Inject(mem, func(op vfs.Op) error {
+	var touched []memfs.Op
+	cfg := newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if strings.HasPrefix(op.Path, "/bad") {
 			touched = append(touched, op)
 		}

@@ -4,25 +4,25 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
-	"gojn/jnserver/journaltest"
-	"gojn/storage/vfs"
+	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestFormatCopyIsFreedForAnotherJournal: the backup copy made by formatting one journal is deleted when another
 // journal needs the space.
 func TestFormatCopyIsFreedForAnotherJournal(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	n := newNode(t, newConfig(mem, noFetch))
-	var journals []*journal.Journal
+	var journals []*jnserver.Journal
 	for _, jid := range []string{"ns1", "ns2"} {
 		copyFixture(t, mem, "3.4.2", editsDir+"/"+jid+"/current")
 		j, err := n.Journal(jid, "")
 		must(t, err)
 		journals = append(journals, j)
 	}
-	format := journaltest.FormatRequest()
+	format := jnservertest.FormatRequest()
 	format.Force = new(true)
 	must(t, journals[0].Format(format))
 	bytes, inodes := mem.Used()

@@ -8,7 +8,7 @@ import (
 
 	"gojn/hadooprpc"
 	pb "gojn/qjournalpb"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // callHex makes a call and returns the encoded response in hex. It decodes into a message without fields, which
@@ -23,7 +23,7 @@ func callHex(t *testing.T, client *hadooprpc.Client, method string, req proto.Me
 // TestGoldenResponses: responses are encoded exactly as by Java's protobuf. Fields are in numeric order, required
 // fields are always present, and an unknown committed txid is -12345 as a ten-byte varint.
 func TestGoldenResponses(t *testing.T) {
-	n := newNode(t, newConfig(vfs.NewMem(), fetchBytes(segmentFile(1, 3))))
+	n := newNode(t, newConfig(memfs.NewMem(), fetchBytes(segmentFile(1, 3))))
 	client := newClient(t, n)
 	c := nameNode(t, client, "ns1")
 	// 1a 16 "http://localhost:21111" is fromURL, 10 f7a401 the port 21111

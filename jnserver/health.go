@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // JournalHealth is the state of one journal for health checks.
@@ -79,7 +79,7 @@ func (n *Node) Health() []JournalHealth {
 		byID[jid] = JournalHealth{OpenError: readFault(err, n.rootOf(jid))}
 	}
 	notOpen := n.foundIDs()
-	open := make(map[string]*journal.Journal)
+	open := make(map[string]*Journal)
 	// Open journals are added last, because a journal listed above may have been opened in the meantime.
 	for _, j := range n.allJournals() {
 		s := j.Snapshot()
@@ -123,7 +123,7 @@ func (n *Node) Health() []JournalHealth {
 }
 
 // faults classifies the errors and bad segments in h and returns them sorted. j is nil if the journal is not open.
-func (h JournalHealth) faults(j *journal.Journal) (list fault.List) {
+func (h JournalHealth) faults(j *Journal) (list fault.List) {
 	list = list.With(fault.DiskFails, h.DiskError)
 	list = list.With(fault.DiskFull, h.Space.Problem)
 	list = list.With(fault.Unreadable, h.OpenError)

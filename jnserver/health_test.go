@@ -6,18 +6,18 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/jnserver/journal"
-	"gojn/storage/reserve"
-	"gojn/storage/vfs"
+	"gojn/jnserver"
+	"gojn/jnserver/extension/fulldisk"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestHealthOfAFullDisk: a full disk affects only the journal on that disk, and Health does no disk I/O.
 func TestHealthOfAFullDisk(t *testing.T) {
 	full, hang := false, false
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	must(t, mem.MkdirAll("/data/2", 0o755))
 	must(t, mem.MkdirAll(editsDir, 0o755))
-	cfg := newConfig(vfs.Inject(mem, func(op vfs.Op) error {
+	cfg := newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if hang {
 			t.Errorf("%s %s", op.Kind, op.Path)
 		}
@@ -26,11 +26,11 @@ func TestHealthOfAFullDisk(t *testing.T) {
 		}
 		return nil
 	}), noFetch)
-	cfg.Reserve = reserve.DefaultSize
+	cfg.Reserve = fulldisk.DefaultReserve
 	cfg.EditsDirByNameservice = map[string]string{"ns2": "/data/2"}
 	n := newNode(t, cfg)
 	writers := map[string]*writer{}
-	journal := func(jid string) *journal.Journal {
+	journal := func(jid string) *jnserver.Journal {
 		j, err := n.Journal(jid, jid)
 		must(t, err)
 		return j

@@ -4,54 +4,54 @@ import (
 	"testing"
 
 	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journaltest"
 	"gojn/storage/vfs"
 )
 
 // These are short names for the commonly used parts of journaltest.
 const (
-	editsDir    = journaltest.EditsDir
-	journalRoot = journaltest.Root
-	layout      = journaltest.Layout
-	frameLen    = journaltest.FrameLen
+	editsDir    = jnservertest.EditsDir
+	journalRoot = jnservertest.Root
+	layout      = jnservertest.Layout
+	frameLen    = jnservertest.FrameLen
 )
 
 type (
-	fakePeers = journaltest.Peers
-	writer    = journaltest.Writer
-	fetchFunc = journaltest.FetchFunc
-	opLog     = journaltest.OpLog
-	clock     = journaltest.Clock
+	fakePeers = jnservertest.Peers
+	writer    = jnservertest.Writer
+	fetchFunc = jnservertest.FetchFunc
+	opLog     = jnservertest.OpLog
+	clock     = jnservertest.Clock
 )
 
 var (
-	wantWithheld     = journaltest.WantWithheld
-	wipedJournal     = journaltest.Wiped
-	newGate          = journaltest.NewGate
-	checkReadable    = journaltest.CheckReadable
-	truncateFile     = journaltest.Truncate
-	diffContext      = journaltest.Around
-	shortNames       = journaltest.ShortNames
-	fixtureInfo      = journaltest.Info
-	noFetch          = journaltest.NoFetch
-	fetchBytes       = journaltest.FetchBytes
-	newEnv           = journaltest.NewEnv
-	formatRequest    = journaltest.FormatRequest
-	newBatch         = journaltest.Writes
-	writtenJournal   = journaltest.Written
-	newWriter        = journaltest.NewWriter
-	must             = journaltest.Must
-	wantError        = journaltest.WantError
-	frames           = journaltest.Frames
-	segmentFile      = journaltest.SegmentFile
-	cloneWithoutLoss = journaltest.Everything
-	writeTo          = journaltest.WriteFile
-	readFrom         = journaltest.ReadFile
-	flip             = journaltest.Flip
-	dirNames         = journaltest.Names
-	copyFixture      = journaltest.CopyFixture
-	readSegment      = journaltest.ReadSegment
+	wantWithheld     = jnservertest.WantWithheld
+	wipedJournal     = jnservertest.Wiped
+	newGate          = jnservertest.NewGate
+	checkReadable    = jnservertest.CheckReadable
+	truncateFile     = jnservertest.Truncate
+	diffContext      = jnservertest.Around
+	shortNames       = jnservertest.ShortNames
+	fixtureInfo      = jnservertest.Info
+	noFetch          = jnservertest.NoFetch
+	fetchBytes       = jnservertest.FetchBytes
+	newEnv           = jnservertest.NewEnv
+	formatRequest    = jnservertest.FormatRequest
+	newBatch         = jnservertest.Writes
+	writtenJournal   = jnservertest.Written
+	newWriter        = jnservertest.NewWriter
+	must             = jnservertest.Must
+	wantError        = jnservertest.WantError
+	frames           = jnservertest.Frames
+	segmentFile      = jnservertest.SegmentFile
+	cloneWithoutLoss = jnservertest.Everything
+	writeTo          = jnservertest.WriteFile
+	readFrom         = jnservertest.ReadFile
+	flip             = jnservertest.Flip
+	dirNames         = jnservertest.Names
+	copyFixture      = jnservertest.CopyFixture
+	readSegment      = jnservertest.ReadSegment
 )
 
 func newConfig(fsys vfs.FS, fetcher journal.SegmentFetcher) jnserver.Config {

@@ -10,8 +10,7 @@ import (
 	"unicode/utf16"
 
 	"gojn/internal/base/jmx"
-	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // NodeInfo holds the details about the process that appear in the MBeans.
@@ -22,7 +21,7 @@ type NodeInfo struct {
 }
 
 // infoBean returns Hadoop:service=JournalNode,name=JournalNodeInfo (Java JournalNodeMXBean, 3.x).
-func (n *Node) infoBean(info NodeInfo, journals []*journal.Journal) jmx.Bean {
+func (n *Node) infoBean(info NodeInfo, journals []*Journal) jmx.Bean {
 	clusters := []string{}
 	seen := make(map[string]bool)
 	open := make(map[string]storage.StorageInfo)
@@ -62,7 +61,7 @@ func (n *Node) infoBean(info NodeInfo, journals []*journal.Journal) jmx.Bean {
 // journalsStatus returns the JournalsStatus attribute (Java JournalNode.getJournalsStatus). As in Java, it is a JSON
 // object with quoted booleans and keys in HashMap order. It covers open journals, journals found on disk, and
 // nonexistent journals that clients have requested. journalsStatus does no disk I/O.
-func (n *Node) journalsStatus(journals []*journal.Journal) string {
+func (n *Node) journalsStatus(journals []*Journal) string {
 	formatted := make(map[string]bool)
 	for _, jid := range n.nonexistentIDs() {
 		formatted[jid] = false

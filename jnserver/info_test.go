@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"gojn/jnserver"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestJournalsStatus: JournalsStatus is a JSON string with quoted booleans. It lists the journals on disk from startup
 // and, unlike in Java, omits directories that are not journals.
 func TestJournalsStatus(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	copyFixture(t, mem, "3.4.2", editsDir+"/ns1/current")
 	copyFixture(t, mem, "3.4.2", "/other/ns2/current")
 	must(t, mem.MkdirAll(editsDir+"/lost+found", 0o755))

@@ -8,14 +8,12 @@ import (
 	"time"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/inspect"
 	"gojn/internal/fault"
+	"gojn/jnserver/extension/inspect"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
-
-	core "gojn/internal/core/journal"
 )
 
 const (
@@ -35,7 +33,7 @@ const (
 // An inspection holds the progress and the latest findings of the checks of a journal's directory. It is guarded by
 // writerTracker.mu.
 type inspection struct {
-	journal.Findings
+	inspect.Findings
 	began             time.Time     // start of the running or most recent inspection
 	running           chan struct{} // closed when the running inspection ends; nil if none is running
 	diskProbed        bool          // the inspection has probed the disk and moved on to lock the journal
@@ -46,7 +44,7 @@ type inspection struct {
 // to start, which should run it in the background. Inspect returns a channel that is closed when the inspection ends,
 // and the time when it began. If an inspection is already running, Inspect returns its channel and time instead of
 // starting another.
-func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan struct{}, began time.Time) {
+func (n *Node) Inspect(j *Journal, start func(task func())) (done <-chan struct{}, began time.Time) {
 	w := n.writers
 	w.mu.Lock()
 	s := w.forJournal(j.ID())
@@ -60,7 +58,7 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 	s.inspection.running = running
 	s.inspection.began = began
 	s.inspection.diskProbed = false
-	trial := journal.Trial{Allowed: began.Sub(s.inspection.testWriteFailedAt) >= testWriteInterval}
+	trial := inspect.Trial{Allowed: began.Sub(s.inspection.testWriteFailedAt) >= testWriteInterval}
 	if problem != nil {
 		trial.Refused = problem.fileErr
 	}
@@ -121,9 +119,9 @@ func (in *inspection) hangTimeout(op string) time.Duration {
 		return diskHangTimeout
 	}
 	switch op {
-	case "", core.OpJournal, core.OpHeartbeat, core.OpStart, core.OpFinalize:
+	case "", journal.OpJournal, journal.OpHeartbeat, journal.OpStart, journal.OpFinalize:
 		return diskHangTimeout
-	case core.OpAccept:
+	case journal.OpAccept:
 		return downloadHangTimeout
 	}
 	return slowCallHangTimeout

@@ -9,15 +9,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
+	jt "gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	jt "gojn/jnserver/journaltest"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // newFormattedNode returns a node with one formatted journal, for use in a synctest bubble.
-func newFormattedNode(t *testing.T, fsys vfs.FS) (*jnserver.Node, *journal.Journal) {
+func newFormattedNode(t *testing.T, fsys vfs.FS) (*jnserver.Node, *jnserver.Journal) {
 	env := jt.NewEnv(fsys, jt.NoFetch)
 	env.Clock = bubbleClock{}
 	n := newNode(t, jnserver.Config{Env: env, EditsDir: jt.EditsDir})
@@ -27,24 +28,24 @@ func newFormattedNode(t *testing.T, fsys vfs.FS) (*jnserver.Node, *journal.Journ
 	return n, j
 }
 
-func healthAfterInspection(n *jnserver.Node, j *journal.Journal, d time.Duration) jnserver.JournalHealth {
+func healthAfterInspection(n *jnserver.Node, j *jnserver.Journal, d time.Duration) jnserver.JournalHealth {
 	n.Inspect(j, func(task func()) { go task() })
 	time.Sleep(d)
 	synctest.Wait()
 	return n.Health()[0]
 }
 
-func startFirstSegment(j *journal.Journal) error {
+func startFirstSegment(j *jnserver.Journal) error {
 	return j.StartLogSegment(journal.RequestInfo{Epoch: 1, Serial: time.Now().UnixNano()}, 1, 0)
 }
 
 // TestInspect_DiskHangs: a hung disk is reported after 4 seconds, or after 20 if it blocks only a call that may be slow
 // anyway. The report clears when the disk responds.
 func TestInspect_DiskHangs(t *testing.T) {
-	newEpoch := func(j *journal.Journal) error { _, _, err := j.NewEpoch(jt.Info, 9, ""); return err }
+	newEpoch := func(j *jnserver.Journal) error { _, _, err := j.NewEpoch(jt.Info, 9, ""); return err }
 	for _, c := range []struct {
 		hangs string
-		call  func(*journal.Journal) error
+		call  func(*jnserver.Journal) error
 		after time.Duration
 	}{
 		{"remove", nil, 4 * time.Second}, {"syncdata", startFirstSegment, 4 * time.Second},
@@ -54,7 +55,7 @@ func TestInspect_DiskHangs(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var frozen atomic.Bool
 			thawed := make(chan struct{})
-			n, j := newFormattedNode(t, vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+			n, j := newFormattedNode(t, memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 				if frozen.Load() && slices.Contains(strings.Fields(hangs), op.Kind) {
 					<-thawed
 				}
@@ -87,8 +88,8 @@ func TestInspect_DiskHangs(t *testing.T) {
 func TestInspect_Quota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var quota atomic.Bool
-		mem := vfs.NewMem()
-		n, j := newFormattedNode(t, vfs.Inject(mem, func(op vfs.Op) error {
+		mem := memfs.NewMem()
+		n, j := newFormattedNode(t, memfs.Inject(mem, func(op memfs.Op) error {
 			if quota.Load() && op.Kind == "writeat" {
 				return syscall.EDQUOT
 			}
@@ -116,7 +117,7 @@ func TestInspect_PurgeOverdue(t *testing.T) {
 		overdue        bool
 	}{{10_100, 2, false}, {10_600, 2, true}, {4, 900_000, false}, {7, 900_000, true}, {1, 9_000_000, false}} {
 		synctest.Test(t, func(t *testing.T) {
-			mem := vfs.NewMem()
+			mem := memfs.NewMem()
 			mem.SetClock(time.Now)
 			n, _ := newFormattedNode(t, mem)
 			jt.Must(t, n.Close())

@@ -20,12 +20,13 @@ import (
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // BenchmarkJournalCall measures a journal call with 150 bytes of edits, from decoding the request to writing the
 // response, without network or disk I/O.
 func BenchmarkJournalCall(b *testing.B) {
-	disk := &discardFS{FS: vfs.NewMem()}
+	disk := &discardFS{FS: memfs.NewMem()}
 	cfg := newConfig(disk, noFetch)
 	cfg.Clock = wallClock{}
 	n := newNode(b, cfg)

@@ -6,9 +6,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/quorum"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // journalStateMethod returns the getJournalState method with two extensions for gojn processes. First, a peer that is

@@ -11,9 +11,9 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 const (
@@ -80,7 +80,7 @@ func (n *Node) Protocols() []*hadooprpc.Protocol {
 // A call is an RPC call together with the journal that it addresses.
 type call struct {
 	*hadooprpc.Call
-	journal *journal.Journal
+	journal *Journal
 	reqInfo journal.RequestInfo // zero unless the request contains a RequestInfo
 }
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"gojn/hadooprpc"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // This file contains the handlers of administrative calls, which carry no epoch.

@@ -6,9 +6,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // This file contains the handlers of read-only calls.

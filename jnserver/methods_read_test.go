@@ -10,14 +10,14 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/core/storage"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestGetJournaledEditsDuringWrites: clients that call getJournaledEdits during writes receive exactly the edits that
 // were written. The test is mainly for the race detector.
 func TestGetJournaledEditsDuringWrites(t *testing.T) {
-	cfg := newConfig(vfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), noFetch)
 	cfg.EditsCache = 20_000
 	n := newNode(t, cfg)
 	c := nameNode(t, newClient(t, n), "ns1")
@@ -85,7 +85,7 @@ func TestManifestOfAFailedDisk(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var failed atomic.Bool
-			c := nameNode(t, newClient(t, newNode(t, newConfig(vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+			c := nameNode(t, newClient(t, newNode(t, newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 				if failed.Load() && slices.Contains(tc.fails, op.Kind) {
 					return tc.err
 				}

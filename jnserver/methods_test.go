@@ -19,13 +19,13 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestQueues: modifications, reads from memory, and reads from disk use separate queues, and JournalOf extracts the
 // journal ID from each queue key.
 func TestQueues(t *testing.T) {
-	methods := newNode(t, newConfig(vfs.NewMem(), nil)).Protocols()[0].Methods
+	methods := newNode(t, newConfig(memfs.NewMem(), nil)).Protocols()[0].Methods
 	jid := &pb.JournalIdProto{Identifier: proto.String("ns1")}
 	queues := make(map[string]string)
 	for method, request := range map[string]proto.Message{
@@ -55,7 +55,7 @@ func TestQueriesWhileADiskHangs(t *testing.T) {
 
 func testQueriesWhileCallHangs(t *testing.T, hangs string) {
 	g := newGate()
-	cfg := newConfig(vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+	cfg := newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 		if strings.HasPrefix(op.Kind, "sync") && strings.HasPrefix(op.Path, journalRoot) {
 			g.Pass()
 		}
@@ -117,7 +117,7 @@ func testQueriesWhileCallHangs(t *testing.T, hangs string) {
 // TestStaleSegmentIsNotListed: a NameNode's manifest omits an in-progress segment that a later writer has superseded,
 // because the NameNode would read it up to the later writer's committed txid. Commands still see the segment.
 func TestStaleSegmentIsNotListed(t *testing.T) {
-	connect := newConnector(t, newNode(t, newConfig(vfs.NewMem(), noFetch)))
+	connect := newConnector(t, newNode(t, newConfig(memfs.NewMem(), noFetch)))
 	c := connect(nil)
 	c.format(false, nil)
 	c.newEpoch(1, nil)
@@ -143,7 +143,7 @@ func TestMethodTable(t *testing.T) {
 			"doFinalize canRollBack doRollback getJournalCTime",
 		jnserver.InterQJournalProtocol: "getEditLogManifestFromJournal getStorageInfo",
 	}
-	protocols := newNode(t, newConfig(vfs.NewMem(), noFetch)).Protocols()
+	protocols := newNode(t, newConfig(memfs.NewMem(), noFetch)).Protocols()
 	if len(protocols) != len(want) {
 		t.Fatalf("%d protocols", len(protocols))
 	}
@@ -164,7 +164,7 @@ func TestMethodTable(t *testing.T) {
 // processes identify the responding process, and responses to Java clients have no extra fields.
 func TestRejectSelfCalls(t *testing.T) {
 	own, other := []byte("gojn-own-process"), []byte("gojn-another-one")
-	cfg := newConfig(vfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), noFetch)
 	cfg.Process = own
 	n := newNode(t, cfg)
 	ask := func(protocol string, id []byte, method string, req, resp proto.Message) error {
@@ -212,7 +212,7 @@ func TestRejectSelfCalls(t *testing.T) {
 // TestInterQJournalProtocol: getStorageInfo for an unformatted journal returns the same bytes as Hadoop 3.5.0, and
 // getEditLogManifestFromJournal behaves like getEditLogManifest.
 func TestInterQJournalProtocol(t *testing.T) {
-	n := newNode(t, newConfig(vfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
 	s := &hadooprpc.Server{}
 	for _, p := range n.Protocols() {
 		s.Register(p)
@@ -258,7 +258,7 @@ func TestOneConnectionWhileADiskHangs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGate()
-			n := newNode(t, newConfig(vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+			n := newNode(t, newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 				if strings.HasPrefix(op.Path, journalRoot) && op.Kind != "stat" && op.Kind != "open" && op.Kind != "close" {
 					g.Pass() // what writes, syncs or changes names
 				}

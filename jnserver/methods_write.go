@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // This file contains the handlers of calls from the NameNode that is active or is becoming active.

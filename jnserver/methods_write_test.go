@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestBadTransactionCounts: a number of transactions that is negative in Java, or reaches beyond the last txid, is
 // refused and changes nothing.
 func TestBadTransactionCounts(t *testing.T) {
-	n := newNode(t, newConfig(vfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1)
 	const refused = "FAIL java.lang.IllegalArgumentException Bad number of transactions"
@@ -59,7 +60,7 @@ func (f writeSpyFile) WriteAt(p []byte, off int64) (int, error) {
 // TestWriteDoesNotCopy: a batch goes to the file in one write from the memory in which it was received.
 func TestWriteDoesNotCopy(t *testing.T) {
 	var wrote [][]byte
-	fsys := writeSpyFS{vfs.NewMem(), func(p []byte) { wrote = append(wrote, p) }}
+	fsys := writeSpyFS{memfs.NewMem(), func(p []byte) { wrote = append(wrote, p) }}
 	j, w := writtenJournal(t, newEnv(fsys, noFetch))
 	b := newBatch(4, 9, 30000)
 	if len(b.Records) >= 1<<20 {
@@ -102,7 +103,7 @@ func TestFormatOfWipedNode(t *testing.T) {
 		{"all are to be formatted", &fakePeers{Highest: 7, Promised: errors.New("jn2 has promised 7")}, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			cfg := newConfig(vfs.NewMem(), noFetch)
+			cfg := newConfig(memfs.NewMem(), noFetch)
 			cfg.Peers = c.peers
 			n := newNode(t, cfg)
 			client := nameNode(t, newClient(t, n), "ns1")
@@ -170,8 +171,8 @@ func TestWriterAtWipedNode(t *testing.T) {
 	} {
 		peers := &fakePeers{Highest: 3, Unheard: errors.New("jn3 is silent")}
 		_, mem, env := wipedJournal(t, peers)
-		var disk *vfs.Mem
-		connect := func(on *vfs.Mem) *rpcClient {
+		var disk *memfs.Mem
+		connect := func(on *memfs.Mem) *rpcClient {
 			cfg := newConfig(on, fetchBytes(segmentFile(1, 4)))
 			disk, cfg.Peers, cfg.LockOwner = on, peers, env.LockOwner
 			return nameNode(t, newClient(t, newNode(t, cfg)), "ns1")

@@ -116,7 +116,7 @@ func (n *Node) Beans(info NodeInfo) []jmx.Bean {
 
 // journalBean returns the bean Hadoop:service=JournalNode,name=Journal-<jid>, with its attributes in the same order as
 // in Hadoop 3.4.
-func (n *Node) journalBean(info NodeInfo, j *journal.Journal) jmx.Bean {
+func (n *Node) journalBean(info NodeInfo, j *Journal) jmx.Bean {
 	s := j.Snapshot()
 	now := n.cfg.Clock.Now()
 	attrs := []jmx.Attr{

@@ -11,7 +11,7 @@ import (
 
 	"gojn/internal/base/jmx"
 	"gojn/jnserver"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // capturedBeans returns the beans recorded from a Java JournalNode, keyed by name, with their attribute order
@@ -60,7 +60,7 @@ func parseBeans(t *testing.T, text []byte) map[string]*orderedBean {
 // counts after the same calls.
 func TestBeansLikeJava(t *testing.T) {
 	java := capturedBeans(t)
-	cfg := newConfig(vfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), noFetch)
 	cfg.EditsCache = 1 << 20
 	now := cfg.Clock.(*clock)
 	n := newNode(t, cfg)
@@ -142,7 +142,7 @@ func TestBeansLikeJava(t *testing.T) {
 // TestJournalGauges: an unformatted journal reports its epochs as -1, and a journal that missed edits reports its lag
 // (Java Journal.getCurrentLagTxns).
 func TestJournalGauges(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	must(t, mem.MkdirAll(editsDir+"/empty/current", 0o755))
 	n := newNode(t, newConfig(mem, noFetch))
 	c := nameNode(t, newClient(t, n), "ns1")

@@ -9,16 +9,14 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
-
-	core "gojn/internal/core/journal"
+	"gojn/storage"
 )
 
 // A Config configures a Node. It must not be modified after it is passed to NewNode.
 type Config struct {
-	journal.Env // applies to every journal; Events is called after the node's own listeners
+	Env // applies to every journal; Events is called after the node's own listeners
 
 	// EditsDir is the absolute path of the default edits directory (dfs.journalnode.edits.dir).
 	EditsDir string
@@ -56,7 +54,7 @@ type Node struct {
 
 	mu       sync.Mutex // guards the fields below; never held during I/O
 	closed   bool
-	journals map[string]*journal.Journal
+	journals map[string]*Journal
 	opening  map[string]*openAttempt
 	// nameservices maps a journal ID to the nameservice that a call for that journal most recently specified.
 	nameservices   map[string]string
@@ -83,7 +81,7 @@ func NewNode(cfg Config) *Node {
 		started:             cfg.Clock.Now(),
 		metrics:             &metrics{clock: cfg.Clock, byID: make(map[string]*journalMetrics)},
 		writers:             &writerTracker{clock: cfg.Clock, byID: make(map[string]*writerState)},
-		journals:            make(map[string]*journal.Journal),
+		journals:            make(map[string]*Journal),
 		opening:             make(map[string]*openAttempt),
 		nameservices:        make(map[string]string),
 		runningFormats:      make(map[string]int),
@@ -128,15 +126,15 @@ func (n *Node) Close() error {
 
 // Journals returns the open journals, sorted by ID. It omits a newly opened journal until its last txid is known or a
 // segment is being written.
-func (n *Node) Journals() []*journal.Journal {
-	return slices.DeleteFunc(n.allJournals(), func(j *journal.Journal) bool { return core.Opening(j.Snapshot()) })
+func (n *Node) Journals() []*Journal {
+	return slices.DeleteFunc(n.allJournals(), func(j *Journal) bool { return journal.Opening(j.Snapshot()) })
 }
 
 // allJournals is like Journals, but includes newly opened journals whose last txid is not yet known.
-func (n *Node) allJournals() []*journal.Journal {
+func (n *Node) allJournals() []*Journal {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	list := make([]*journal.Journal, 0, len(n.journals))
+	list := make([]*Journal, 0, len(n.journals))
 	for _, jid := range sortedKeys(n.journals) {
 		list = append(list, n.journals[jid])
 	}
@@ -144,7 +142,7 @@ func (n *Node) allJournals() []*journal.Journal {
 }
 
 // journalIfOpen returns the journal with the given ID, or nil if it is not open.
-func (n *Node) journalIfOpen(jid string) *journal.Journal {
+func (n *Node) journalIfOpen(jid string) *Journal {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.journals[jid]

@@ -8,18 +8,18 @@ import (
 	"sync"
 	"testing"
 
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestReadersNeverWait: while a call is blocked on the disk or on a download, the journal can still be read and other
 // journals can still be written.
 func TestReadersNeverWait(t *testing.T) {
-	for name, hang := range map[string]func(t *testing.T, j *journal.Journal, w *writer) error{
-		"write": func(_ *testing.T, j *journal.Journal, w *writer) error { return j.Write(w.Info(), newBatch(4, 9, 10)) },
-		"fetch": func(t *testing.T, j *journal.Journal, w *writer) error {
+	for name, hang := range map[string]func(t *testing.T, j *jnserver.Journal, w *writer) error{
+		"write": func(_ *testing.T, j *jnserver.Journal, w *writer) error { return j.Write(w.Info(), newBatch(4, 9, 10)) },
+		"fetch": func(t *testing.T, j *jnserver.Journal, w *writer) error {
 			return j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 9, InProgress: true}, "x")
 		},
 	} {
@@ -29,7 +29,7 @@ func TestReadersNeverWait(t *testing.T) {
 				g.Pass()
 				return fetchBytes(segmentFile(4, 9))(ctx, url, dst)
 			})
-			fsys := vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+			fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 				if name == "write" && op.Kind == "syncdata" && strings.HasPrefix(op.Path, journalRoot) {
 					g.Pass()
 				}
@@ -97,7 +97,7 @@ func TestReadersNeverWait(t *testing.T) {
 
 // TestManifestDuringWrites: during writes, a manifest lists only transactions that can be read from the segment file.
 func TestManifestDuringWrites(t *testing.T) {
-	j, w := writtenJournal(t, newEnv(vfs.NewMem(), noFetch))
+	j, w := writtenJournal(t, newEnv(memfs.NewMem(), noFetch))
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 {
@@ -143,12 +143,12 @@ func TestManifestDuringWrites(t *testing.T) {
 // TestNodeClose: Close closes all journals, including one that is being opened, releases the locks, and refuses later
 // calls.
 func TestNodeClose(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	for _, jid := range []string{"ns1", "ns2", "ns3"} {
 		copyFixture(t, mem, "3.4.2", editsDir+"/"+jid+"/current")
 	}
 	g := newGate()
-	n := newNode(t, newConfig(vfs.Inject(mem, func(op vfs.Op) error {
+	n := newNode(t, newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if op.Kind == "lock" && strings.Contains(op.Path, "ns3") {
 			g.Pass()
 		}
@@ -185,7 +185,7 @@ func TestNodeClose(t *testing.T) {
 
 // TestConcurrentJournals: several clients can use several journals concurrently.
 func TestConcurrentJournals(t *testing.T) {
-	n := newNode(t, newConfig(vfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
 	client := newClient(t, n)
 	var clients sync.WaitGroup
 	for i := range 6 {

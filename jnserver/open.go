@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // Clients can send arbitrary journal IDs and nameservices, so these limits bound the memory that the node uses for
@@ -21,7 +21,7 @@ const (
 // openAttempt represents a running attempt to open a journal. Concurrent callers wait for done and share the result.
 type openAttempt struct {
 	done    chan struct{}
-	journal *journal.Journal
+	journal *Journal
 	err     error
 }
 
@@ -31,7 +31,7 @@ type openAttempt struct {
 //
 // Journal returns an IllegalArgumentException if the ID is invalid. If the directory cannot be opened, Journal returns
 // that error, and the next call tries again.
-func (n *Node) Journal(jid, nsID string) (*journal.Journal, error) {
+func (n *Node) Journal(jid, nsID string) (*Journal, error) {
 	j, err := n.open(jid, func() string { return n.editsDir(jid, nsID) }, false)
 	if err == nil && nsID != "" && len(nsID) <= maxNameserviceLen {
 		n.mu.Lock()
@@ -53,7 +53,7 @@ func (n *Node) Nameservice(jid string) string {
 
 // beginFormat opens a journal that is about to be formatted. Unlike Journal, it registers the journal with the node
 // even if its directory does not exist yet. If beginFormat succeeds, the caller must call endFormat.
-func (n *Node) beginFormat(jid, nsID string) (*journal.Journal, error) {
+func (n *Node) beginFormat(jid, nsID string) (*Journal, error) {
 	n.mu.Lock()
 	n.runningFormats[jid]++
 	n.mu.Unlock()
@@ -85,7 +85,7 @@ func (n *Node) endFormat(jid string) {
 
 // open returns the journal with the given ID, opening it in the edits directory returned by dir if necessary. If keep
 // is set, the journal is registered with the node even if it has no directory.
-func (n *Node) open(jid string, dir func() string, keep bool) (*journal.Journal, error) {
+func (n *Node) open(jid string, dir func() string, keep bool) (*Journal, error) {
 	if err := journal.CheckJournalID(jid); err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (n *Node) openIn(dir, jid string, o *openAttempt, keep bool) {
 	if path.IsAbs(dir) {
 		env := n.cfg.Env
 		env.FreeKept = func() bool { return n.freeExpendableFiles(dir) }
-		o.journal, o.err = journal.OpenJournal(env, jid, path.Join(dir, jid))
+		o.journal, o.err = OpenJournal(env, jid, path.Join(dir, jid))
 	} else { // Java checks the directory of a nameservice when it is first used
 		o.err = javaerr.New(javaerr.IllegalArgument, "Journal dir '%s' should be an absolute path", dir)
 	}

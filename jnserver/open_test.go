@@ -10,18 +10,17 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
-	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestOpenedOnce: concurrent first calls for a journal open it only once.
 func TestOpenedOnce(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	copyFixture(t, mem, "3.4.2", journalRoot+"/current")
 	g := newGate()
 	var locks atomic.Int64
-	n := newNode(t, newConfig(vfs.Inject(mem, func(op vfs.Op) error {
+	n := newNode(t, newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if op.Kind == "lock" {
 			locks.Add(1)
 			g.Pass()
@@ -29,7 +28,7 @@ func TestOpenedOnce(t *testing.T) {
 		return nil
 	}), noFetch))
 	g.Armed.Store(true)
-	journals := make(chan *journal.Journal, 8)
+	journals := make(chan *jnserver.Journal, 8)
 	ask := func() {
 		j, err := n.Journal("ns1", "")
 		if err != nil {
@@ -60,7 +59,7 @@ func TestOpenedOnce(t *testing.T) {
 
 // TestUnknownJournals: calls for nonexistent journals create no files and register no journals or beans.
 func TestUnknownJournals(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	must(t, mem.MkdirAll(editsDir, 0o755))
 	cfg := newConfig(mem, noFetch)
 	cfg.EditsCache = 1 << 20
@@ -114,11 +113,11 @@ func TestUnknownJournals(t *testing.T) {
 // TestRefusedFormatDuringAnotherFormat: a refused format does not unregister its journal while another format of that
 // journal is running, which would leak the directory lock.
 func TestRefusedFormatDuringAnotherFormat(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	refused, goOn := make(chan struct{}), make(chan struct{})       // the first format was refused; it may end
 	inFormat, forgotten := make(chan struct{}), make(chan struct{}) // the second one is in the disk; it may go on
 	block := false
-	cfg := newConfig(vfs.Inject(mem, func(op vfs.Op) error {
+	cfg := newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if block && (op.Kind == "mkdir" || op.Kind == "mkdirall") {
 			block = false
 			close(inFormat)
@@ -167,7 +166,7 @@ func TestRefusedFormatDuringAnotherFormat(t *testing.T) {
 // TestFailedJournals: if a journal cannot be opened, every call and Health report the reason until the journal is
 // repaired or removed.
 func TestFailedJournals(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	n := newNode(t, newConfig(mem, noFetch))
 	copyFixture(t, mem, "3.4.2", journalRoot+"/current")
 	version := journalRoot + "/current/VERSION"
@@ -204,7 +203,7 @@ func TestFailedJournals(t *testing.T) {
 // TestFailedJournalsBounded: the node tracks a limited number of journals that cannot be opened, each with its latest
 // error.
 func TestFailedJournalsBounded(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	n := newNode(t, newConfig(mem, noFetch))
 	for i := range 300 {
 		jid := fmt.Sprint("bad", i)
@@ -228,7 +227,7 @@ func TestFailedJournalsBounded(t *testing.T) {
 
 // TestLongNameservice: a nameservice of more than 255 bytes is not remembered, and so not sent to other nodes.
 func TestLongNameservice(t *testing.T) {
-	n := newNode(t, newConfig(vfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
 	c := newClient(t, n)
 	jid, longest, long := "ns1", strings.Repeat("x", 255), strings.Repeat("x", 1<<20)
 	nn := nameNode(t, c, jid)

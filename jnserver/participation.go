@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // Participation describes whether the active NameNode is writing a journal's edits to this node.
@@ -77,7 +77,7 @@ func (w *writerTracker) forget(jid string) {
 
 // addTo fills in the fields of h that describe the journal's NameNodes and directory. j is nil if the journal is not
 // open.
-func (w *writerTracker) addTo(h *JournalHealth, j *journal.Journal) {
+func (w *writerTracker) addTo(h *JournalHealth, j *Journal) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	snapshot := &journal.Snapshot{}

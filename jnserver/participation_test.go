@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"gojn/jnserver/journal"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestParticipationEvents: an event is emitted when a journal starts or stops receiving edits, but not for a roll. A
 // NameNode is considered stopped if it finalizes a segment and starts no other for a while.
 func TestParticipationEvents(t *testing.T) {
-	cfg := newConfig(vfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), noFetch)
 	now := cfg.Clock.(*clock)
 	var got []string
 	cfg.Events = func(_ string, e journal.Event) {
@@ -62,7 +62,7 @@ func TestParticipationEvents(t *testing.T) {
 // TestEmptiedDirectoryStopsWriting: a call that finds the directory emptied aborts the open segment, which can accept
 // no more edits.
 func TestEmptiedDirectoryStopsWriting(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	n := newNode(t, newConfig(mem, noFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1)

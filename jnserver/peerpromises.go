@@ -4,9 +4,9 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // peerPromiseDelay is how long a peer's promised epoch must exceed this node's before the node reports it to NameNodes.
@@ -55,7 +55,7 @@ func (n *Node) HearPromise(jid string, epoch storage.Epoch) {
 
 // higherPeerEpoch returns the highest epoch that a peer has promised, provided that peers have been ahead of j for at
 // least peerPromiseDelay. Otherwise it returns 0.
-func (n *Node) higherPeerEpoch(j *journal.Journal) storage.Epoch {
+func (n *Node) higherPeerEpoch(j *Journal) storage.Epoch {
 	n.peerPromises.mu.Lock()
 	defer n.peerPromises.mu.Unlock()
 	h := n.peerPromises.byID[j.ID()]

@@ -9,9 +9,9 @@ import (
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 	"gojn/jnserver"
-	jt "gojn/jnserver/journaltest"
+	jt "gojn/jnserver/jnservertest"
 	pb "gojn/qjournalpb"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 type bubbleClock struct{}
@@ -23,7 +23,7 @@ func (bubbleClock) Now() time.Time { return time.Now() }
 // fenced.
 func TestPeerEpochIsReportedToNameNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
 		env.Clock = bubbleClock{}
 		n := jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir})
 		jt.Must(t, n.FormatLikePeer("ns1", "", jt.Info))

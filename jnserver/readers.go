@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // This file detects NameNodes that need purged edits. A NameNode whose image is older than the oldest edits requests

@@ -14,9 +14,9 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

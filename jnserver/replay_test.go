@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
 	pb "gojn/qjournalpb"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // A replayCall repeats the call that has the given label in a recording of a Java JournalNode.
@@ -315,7 +315,7 @@ func TestReplayCaptures(t *testing.T) {
 			"rpc-results-2.txt": recoveryDifferences(release),
 		} {
 			t.Run(release+"/"+file, func(t *testing.T) {
-				cfg := newConfig(vfs.NewMem(), replayFetcher)
+				cfg := newConfig(memfs.NewMem(), replayFetcher)
 				cfg.EditsCache = 1 << 20
 				n := newNode(t, cfg)
 				c := &rpcClient{t: t, client: newClient(t, n), layoutVersion: uint32(0xffffffff - 66), hadoop27: release == "2.7.7"}

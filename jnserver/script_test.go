@@ -14,11 +14,11 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 	"gojn/storage/editlog"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the outputs of testdata/scripts again")
@@ -99,13 +99,13 @@ type scriptNode struct {
 	t       *testing.T
 	name    string
 	cluster *cluster
-	mem     *vfs.Mem
+	mem     *memfs.Mem
 	node    *jnserver.Node
-	journal *journal.Journal
+	journal *jnserver.Journal
 	serial  int64
 	tracing bool
 	log     opLog
-	fail    func(op vfs.Op) error
+	fail    func(op memfs.Op) error
 	args    []string
 	options map[string]string
 }
@@ -113,7 +113,7 @@ type scriptNode struct {
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		n := &scriptNode{t: t, name: name, cluster: c, mem: vfs.NewMem()}
+		n := &scriptNode{t: t, name: name, cluster: c, mem: memfs.NewMem()}
 		must(t, n.mem.MkdirAll(journalRoot, 0o755))
 		n.mem = cloneWithoutLoss(n.mem)
 		n.open()
@@ -128,7 +128,7 @@ func newCluster(t *testing.T) *cluster {
 }
 
 func (n *scriptNode) open() {
-	fsys := vfs.Inject(n.mem, func(op vfs.Op) error {
+	fsys := memfs.Inject(n.mem, func(op memfs.Op) error {
 		if n.fail != nil {
 			if err := n.fail(op); err != nil {
 				return err
@@ -286,7 +286,7 @@ func (n *scriptNode) file(first storage.TxID) string {
 }
 
 // reopen simulates a restart of the node on the disk mem.
-func (n *scriptNode) reopen(mem *vfs.Mem) (string, error) {
+func (n *scriptNode) reopen(mem *memfs.Mem) (string, error) {
 	n.fail = nil
 	n.mem = mem
 	n.open()
@@ -428,7 +428,7 @@ var scriptVerbs = map[string]func(n *scriptNode) (string, error){
 		kind, end := n.arg(0), n.arg(1)
 		pass, _ := strconv.Atoi(n.options["after"])
 		torn := n.options["torn"]
-		n.fail = func(op vfs.Op) error {
+		n.fail = func(op memfs.Op) error {
 			if op.Kind != kind || !strings.HasSuffix(op.Path, end) {
 				return nil
 			}
@@ -436,7 +436,7 @@ var scriptVerbs = map[string]func(n *scriptNode) (string, error){
 				return nil
 			}
 			if torn != "" {
-				return &vfs.Torn{Bytes: int(txID(n.t, torn)), Err: errors.New("input/output error")}
+				return &memfs.Torn{Bytes: int(txID(n.t, torn)), Err: errors.New("input/output error")}
 			}
 			return errors.New("input/output error")
 		}

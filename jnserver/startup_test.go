@@ -7,16 +7,15 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"gojn/storage/vfs"
-
 	pb "gojn/qjournalpb"
+	"gojn/storage/vfs/memfs"
 )
 
 // startupDir is a journal directory that a test prepares before the node opens it. Each test case alters a copy of a
 // Java JournalNode's directory.
 type startupDir struct {
 	t    *testing.T
-	mem  *vfs.Mem
+	mem  *memfs.Mem
 	root string
 }
 
@@ -152,7 +151,7 @@ func startupDifferences(release string) map[string]difference {
 func TestStartupStates(t *testing.T) {
 	for _, release := range []string{"2.7.7", "3.4.2"} {
 		t.Run(release, func(t *testing.T) {
-			mem := vfs.NewMem()
+			mem := memfs.NewMem()
 			client := newClient(t, newNode(t, newConfig(mem, noFetch)))
 			differences := startupDifferences(release)
 			var c *rpcClient

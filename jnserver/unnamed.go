@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // If the configuration names some journals, any other journal is called unnamed. An unnamed journal may be a copy that

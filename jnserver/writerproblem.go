@@ -1,8 +1,8 @@
 package jnserver
 
 import (
-	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // A writerProblem records that a NameNode's attempt to write was refused for a reason that an operator must fix.

@@ -22,6 +22,7 @@ import (
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // nodeDirEnv names an environment variable. If it is set to a directory, the test binary runs a JournalNode there
@@ -52,7 +53,7 @@ func runNode(dir string) int {
 	code, err := daemon.Run(daemon.Options{
 		Conf: conf, Version: "test", Build: "test",
 		OpenFileSystem: func(*slog.Logger) (vfs.FS, error) {
-			return vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+			return memfs.Inject(vfs.OS(), func(op memfs.Op) error {
 				if op.Kind == "syncdata" && there("slow") {
 					time.Sleep(slowSync)
 				}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	st "gojn/internal/core/storage/storagetest"
+	st "gojn/storage/storagetest"
 )
 
 // commandBlocks matches Markdown code blocks that are fenced as sh or indented.

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	st "gojn/internal/core/storage/storagetest"
-	"gojn/internal/extension"
-	"gojn/storage/reserve"
-	"gojn/storage/vfs"
+	"gojn/jnserver"
+	"gojn/jnserver/extension/fulldisk"
+	st "gojn/storage/storagetest"
+	"gojn/storage/vfs/memfs"
 )
 
 // callSwitchFunc calls a function of gojn-switch, and returns what it prints.
@@ -81,11 +81,11 @@ func voteStates() []files {
 // nodeWithholds reports whether a node started on these files would refuse to take part in a failover.
 func nodeWithholds(t *testing.T, state files) bool {
 	t.Helper()
-	disk := st.DiskOn(t, vfs.NewMem())
+	disk := st.DiskOn(t, memfs.NewMem())
 	for name, text := range state {
 		disk.Mkdir(filepath.Dir(name)).Put(name, text)
 	}
-	d, err := extension.Open(st.Options(disk.Mem), reserve.Size{}, nil)
+	d, err := jnserver.OpenDir(st.Options(disk.Mem), fulldisk.ReserveSize{}, nil)
 	if err != nil {
 		t.Fatalf("%q: %v", state, err)
 	}

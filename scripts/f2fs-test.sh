@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-CGO_ENABLED=0 go test -c -o "$dir" ./internal/core/journal ./internal/extension/fulldisk
+CGO_ENABLED=0 go test -c -o "$dir" ./jnserver/journal ./jnserver/extension/fulldisk
 cat >"$dir/init" <<END
 #!/bin/sh
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR=/run COMPAT=required

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // spyListener counts how many bytes its connections send from a reader that net.TCPConn can pass to sendfile(2).

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/compat"
-	"gojn/internal/config/redact"
+	"gojn/internal/config/hadoopconf"
 )
 
 // serveConf serves /conf, like Java's ConfServlet. Hadoop 3.x selects the format by the Accept header and returns a
@@ -61,7 +61,7 @@ func selectProperty(props []Property, name string) []Property {
 }
 
 // confXML formats props like Java's Configuration.writeXml.
-func confXML(props []Property, redactor *redact.Redactor, withFinal bool) []byte {
+func confXML(props []Property, redactor *hadoopconf.Redactor, withFinal bool) []byte {
 	var b strings.Builder
 	b.WriteString("<?xml version=\"1.0\" encoding=\"UTF-8\" standalone=\"no\"?><configuration>\n")
 	for _, p := range props {
@@ -109,12 +109,12 @@ type propertyJSON struct {
 }
 
 // confJSON formats props like Java's Configuration.dumpConfiguration.
-func confJSON(props []Property, redactor *redact.Redactor, single bool) []byte {
+func confJSON(props []Property, redactor *hadoopconf.Redactor, single bool) []byte {
 	list := make([]propertyJSON, 0, len(props))
 	for _, p := range props {
 		value := p.Value
 		if redactor.Sensitive(p.Name) {
-			value = redact.Text
+			value = hadoopconf.RedactedText
 		}
 		list = append(list, propertyJSON{p.Name, value, p.Final, resourceName(p)})
 	}
@@ -140,12 +140,12 @@ func resourceName(p Property) string {
 	return p.Resource
 }
 
-func redactorOf(props []Property) *redact.Redactor {
+func redactorOf(props []Property) *hadoopconf.Redactor {
 	configured := ""
 	for _, p := range props {
-		if p.Name == redact.PatternsKey {
+		if p.Name == hadoopconf.PatternsKey {
 			configured += "," + p.Value
 		}
 	}
-	return redact.New(configured)
+	return hadoopconf.NewRedactor(configured)
 }

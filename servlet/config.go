@@ -8,7 +8,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // Journals gives /getJournal access to the node's journals. Its methods must be safe for concurrent use. They may block

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/base/loglimit"
+	"gojn/internal/base/logging"
 )
 
 // maxErrorLogKeys is the number of distinct clients or causes that may each log one line per minute. Any others share a
@@ -17,11 +17,11 @@ const maxErrorLogKeys = 16
 // descriptors), and failed TLS handshakes. A failed handshake is the only trace left by a client that does not trust
 // this node's certificate.
 type errorLog struct {
-	handshakes, panics, accepts *loglimit.Logger
+	handshakes, panics, accepts *logging.Limited
 }
 
 func newErrorLog(log *slog.Logger, now func() time.Time) *errorLog {
-	limited := func() *loglimit.Logger { return loglimit.New(log, time.Minute, maxErrorLogKeys, now) }
+	limited := func() *logging.Limited { return logging.NewLimited(log, time.Minute, maxErrorLogKeys, now) }
 	return &errorLog{handshakes: limited(), panics: limited(), accepts: limited()}
 }
 

@@ -11,7 +11,7 @@ import (
 	"strconv"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // OffsetHeader is set in the response to /getJournal?offset=N, an extension that the Java JournalNode does not support.

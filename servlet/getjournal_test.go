@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 const segmentURL = "/getJournal?jid=ns1&segmentTxId=1"

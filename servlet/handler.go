@@ -10,7 +10,6 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/logging"
-	"gojn/internal/base/loglimit"
 )
 
 const plainText = "text/plain; charset=utf-8"
@@ -20,7 +19,7 @@ type handler struct {
 	conf        Config
 	routes      map[string]http.HandlerFunc
 	downloads   *downloadLimit
-	downloadLog *loglimit.Logger // rate-limited
+	downloadLog *logging.Limited // rate-limited
 	logReaders  chan struct{}    // semaphore that limits concurrent /logs requests
 	stackDumpMu sync.Mutex       // held while /stacks collects a dump
 }
@@ -33,7 +32,7 @@ func NewHandler(conf Config) http.Handler {
 	}
 	h := &handler{conf: conf.withDefaults()}
 	h.downloads = newDownloadLimit(h.conf.MaxDownloads, h.conf.MaxDownloadsPerJournal)
-	h.downloadLog = loglimit.New(logging.Named(h.conf.Logger, logging.GetJournal), time.Minute, 1000, h.conf.Clock.Now)
+	h.downloadLog = logging.NewLimited(logging.Named(h.conf.Logger, logging.GetJournal), time.Minute, 1000, h.conf.Clock.Now)
 	h.logReaders = make(chan struct{}, maxLogReaders)
 	h.routes = map[string]http.HandlerFunc{
 		"/getJournal":       h.getJournal,

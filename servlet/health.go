@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/formatcopy"
 	"gojn/internal/fault"
+	"gojn/storage"
 )
 
 // Health is the response of /health. The endpoint responds promptly even while a disk is hung.
@@ -96,7 +95,7 @@ type JournalHealth struct {
 	Replaced *Format `json:"replaced,omitempty"`
 	// Kept lists the backup copies that were saved when the journal was reformatted or a format was undone, oldest
 	// first.
-	Kept []formatcopy.Record `json:"kept,omitempty"`
+	Kept []storage.KeptCopy `json:"kept,omitempty"`
 	// Discarded lists the txid ranges dropped by rollbacks of rolling upgrades, for as long as their files are
 	// retained.
 	Discarded []storage.Discarded `json:"discarded,omitempty"`

@@ -23,8 +23,8 @@ import (
 	"go.uber.org/goleak"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/extension/fetch"
-	"gojn/internal/extension/formatcopy"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // journalState holds the data from which the status page builds a journal's table row or detailed section.
@@ -90,7 +89,7 @@ func (j PageJournal) hasLastingGap(h JournalHealth) bool {
 		return true
 	}
 	precedesOpen := gap == newest-1 && j.Segments[newest].State == InProgress
-	return h.Sync.MissingSegments+h.Sync.WaitingSegments == 0 && !fetch.RoundIsPending(h.Sync.LastRound, h.WritingSince, precedesOpen)
+	return h.Sync.MissingSegments+h.Sync.WaitingSegments == 0 && !RoundIsPending(h.Sync.LastRound, h.WritingSince, precedesOpen)
 }
 
 // quorumWarning returns a warning if so many peers are unavailable that the journal has no node to spare or has lost
@@ -174,7 +173,7 @@ func (s journalState) view(onlyJournal bool, now time.Time) journalView {
 	v.Problems = problemMessages(s.health)
 	if s.open {
 		v.Facts = journalFacts(s.details, now)
-		if k, ok := formatcopy.LongestReplaced(s.health.Kept); ok {
+		if k, ok := storage.LongestReplaced(s.health.Kept); ok {
 			saved := fact{Name: "Saved copy", Value: displayText(k.Name), Note: "of the journal before the last format"}
 			v.Facts = append(v.Facts, saved)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // params holds the parameters of a URL query. As with Java's getParameter, the first value of a repeated name wins, a

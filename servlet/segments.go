@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // Segments is the response of /segments?jid=ID, which returns a journal's manifest. The endpoint exists because a

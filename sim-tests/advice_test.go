@@ -20,8 +20,8 @@ import (
 	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
 	"gojn/internal/admin/undo"
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/servlet"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 // The liveness rules that apply once the faults have stopped.

@@ -12,10 +12,10 @@ import (
 	"gojn/internal/admin/fsck"
 	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 // answerQuestion acts on the question that status asks, following the section of the manual that the question refers

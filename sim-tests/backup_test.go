@@ -16,7 +16,7 @@ import (
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/backup/filestore"
 	"gojn/sim-tests/history"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A backupRunner runs the backup command repeatedly against one target and checks the results.
@@ -42,7 +42,7 @@ func (w *world) backUp(s history.Step) string {
 		return skipped
 	}
 	if b := w.backups; b == nil || b.refused || b.logReplaced && b.last == 0 {
-		w.backups = &backupRunner{tool: w.newTool("backup"), target: backup.NewTargetInFS(vfs.NewMem(), "/saved")}
+		w.backups = &backupRunner{tool: w.newTool("backup"), target: backup.NewTargetInFS(memfs.NewMem(), "/saved")}
 		if b != nil {
 			b.closeSession()
 		}

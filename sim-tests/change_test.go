@@ -12,9 +12,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/change"
-	"gojn/internal/admin/change/observe"
 	"gojn/internal/admin/remedy"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 	"gojn/sim-tests/history"
 )
 
@@ -86,7 +85,7 @@ func forChange(h history.History) history.History {
 type changeOperator struct {
 	*outage
 	kindOfChange
-	request observe.Request
+	request change.Request
 	// disturbances is how many more times something may happen between two steps. quiet is set if that has been 0 from the start.
 	disturbances int
 	quiet        bool
@@ -130,7 +129,7 @@ func addressesOf(hosts []int) (nodes []peers.Peer) {
 
 // prepare gives the old cluster some history, and all hosts the old list.
 func (o *changeOperator) prepare() {
-	o.request = observe.Request{From: addressesOf(o.from), To: addressesOf(o.to),
+	o.request = change.Request{From: addressesOf(o.from), To: addressesOf(o.to),
 		Progress: func(string) admin.Progress { return func(int, int) {} }}
 	o.siteFiles = map[int][]int{}
 	for host := range operatorHost + 1 {
@@ -189,7 +188,7 @@ func (o *changeOperator) ask() (change.Advice, error) {
 	if err != nil {
 		return change.Advice{}, err
 	}
-	return observe.NextStep(o.ctx, c, o.request)
+	return change.NextStep(o.ctx, c, o.request)
 }
 
 // follow runs the steps until one fails, and answers the question.

@@ -16,8 +16,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

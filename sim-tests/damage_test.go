@@ -7,8 +7,8 @@ import (
 	"os"
 	"slices"
 
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 func sortSegments(list []storage.Segment) {

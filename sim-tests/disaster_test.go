@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 const ruleAdviceKeeps = "an operator who does what gojn says loses no edit that a NameNode's directory or a running node has"

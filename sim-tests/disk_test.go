@@ -10,9 +10,10 @@ import (
 	"syscall"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 const (
@@ -28,7 +29,7 @@ type disk struct {
 	waiting     atomic.Int64 // number of operations blocked by a slow or hung disk
 
 	mu   sync.Mutex
-	mem  *vfs.Mem
+	mem  *memfs.Mem
 	rand *rand.Rand
 	diskFaults
 	// suspect is set if a disk operation has failed, or a step has tampered with the files, since the node last began
@@ -50,19 +51,19 @@ type diskFaults struct {
 
 func newDisk(seed uint64) *disk {
 	d := &disk{rand: rand.New(rand.NewPCG(seed, 1))}
-	d.setContent(vfs.NewMem())
+	d.setContent(memfs.NewMem())
 	return d
 }
 
 // setContent makes mem the disk's content. The caller must hold d.mu unless the disk is not yet shared.
-func (d *disk) setContent(mem *vfs.Mem) {
+func (d *disk) setContent(mem *memfs.Mem) {
 	d.mem = mem
 	mem.SetClock(func() time.Time { return time.Now().Add(time.Duration(d.clockOffset.Load())) })
 	var evictions atomic.Int64
 	mem.SetEviction(func() bool { return evictions.Add(1)%3 == 0 })
 }
 
-func (d *disk) content() *vfs.Mem {
+func (d *disk) content() *memfs.Mem {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.mem
@@ -101,10 +102,10 @@ func (d *disk) cutPower() {
 	})
 }
 
-func (d *disk) wipe() { d.replace(vfs.NewMem()) }
+func (d *disk) wipe() { d.replace(memfs.NewMem()) }
 
 // replace replaces the disk's content with mem and clears its faults.
-func (d *disk) replace(mem *vfs.Mem) {
+func (d *disk) replace(mem *memfs.Mem) {
 	d.withLock(func() {
 		d.diskFaults = diskFaults{}
 		d.setContent(mem)
@@ -112,7 +113,7 @@ func (d *disk) replace(mem *vfs.Mem) {
 }
 
 // clone returns a copy of the disk's content, including unsynced data.
-func (d *disk) clone() *vfs.Mem {
+func (d *disk) clone() *memfs.Mem {
 	mem := d.content().CrashClone(func() bool { return true })
 	mem.SetSpace(0, 0, nil)
 	return mem
@@ -121,7 +122,7 @@ func (d *disk) clone() *vfs.Mem {
 // mount returns the file system that process p sees, with the disk's faults injected. When a pending kill or power cut
 // is due, the file system calls crash in the middle of the operation.
 func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) *mountedFS {
-	return &mountedFS{FS: vfs.Inject(d.content(), func(op vfs.Op) error {
+	return &mountedFS{FS: memfs.Inject(d.content(), func(op memfs.Op) error {
 		if !p.awaitRunnable() {
 			return syscall.EIO
 		}
@@ -206,7 +207,7 @@ func (f diskFaults) readsMayFail() bool { return f.failed || f.failIn > 0 && !f.
 func (d *disk) markSuspect() { d.withLock(func() { d.suspect = true }) }
 
 // faultFor determines which faults hit op: a crash, a delay, an error, or none.
-func (d *disk) faultFor(op vfs.Op) (crash history.Kind, wait time.Duration, err error) {
+func (d *disk) faultFor(op memfs.Op) (crash history.Kind, wait time.Duration, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.diskFaults == (diskFaults{}) {
@@ -235,9 +236,9 @@ func (d *disk) faultFor(op vfs.Op) (crash history.Kind, wait time.Duration, err 
 	case !fails:
 		return 0, wait, nil
 	case op.Kind == "sync" || op.Kind == "syncdata":
-		return 0, wait, &vfs.Lost{Err: syscall.EIO, Keep: func() bool { return r.IntN(2) == 0 }}
+		return 0, wait, &memfs.Lost{Err: syscall.EIO, Keep: func() bool { return r.IntN(2) == 0 }}
 	case op.Kind == "writeat":
-		return 0, wait, &vfs.Torn{Err: syscall.EIO, Bytes: r.IntN(600)}
+		return 0, wait, &memfs.Torn{Err: syscall.EIO, Bytes: r.IntN(600)}
 	}
 	return 0, wait, syscall.EIO
 }
@@ -257,7 +258,7 @@ func (d *disk) segments() (list []storage.Segment) {
 // read returns the contents of the named file in current/, or nil if the file does not exist.
 func (d *disk) read(name string) []byte { return readFile(d.content(), currentDir+name) }
 
-func readFile(mem *vfs.Mem, name string) []byte {
+func readFile(mem *memfs.Mem, name string) []byte {
 	f, err := mem.OpenFile(name, os.O_RDONLY, 0)
 	if err != nil {
 		return nil

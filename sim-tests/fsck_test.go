@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"gojn/internal/admin/fsck"
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/smallfile"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 const (
@@ -74,7 +74,7 @@ func (r *repairOperator) outage(cutAt int) string {
 		r.startAll()
 		r.nameNodeStep(plainStep(history.Activate))
 	}
-	var snapshots []*vfs.Mem
+	var snapshots []*memfs.Mem
 	for _, n := range order {
 		snapshots = append(snapshots, n.disk.clone())
 	}
@@ -310,7 +310,7 @@ func (r *repairOperator) promiseIsRecoverable(n *node) bool {
 }
 
 // restore restarts n from a disk snapshot, provided that the node could vote when the snapshot was taken.
-func (r *repairOperator) restore(n *node, snapshot *vfs.Mem) {
+func (r *repairOperator) restore(n *node, snapshot *memfs.Mem) {
 	if c, err := storage.ViewOf(snapshot, journalDir).Contents(); err != nil || c.VersionErr != nil || !canVote(c) {
 		return
 	}
@@ -395,7 +395,7 @@ func (r *repairOperator) run(n *node) (fsck.Report, error) {
 		return fsck.Report{}, err
 	}
 	planned, cut := false, false
-	c.FS = vfs.Inject(mem, func(op vfs.Op) error {
+	c.FS = memfs.Inject(mem, func(op memfs.Op) error {
 		switch inJournal := strings.HasPrefix(op.Path, editsDir); {
 		case !inJournal && planned && r.tmpFull && op.Kind == "writeat":
 			return syscall.ENOSPC

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 // A ledger records every transaction that was acknowledged, read or finalized, and checks that they all form one

@@ -10,14 +10,14 @@ import (
 	"strconv"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // snapshot is a copy of a node's disk.
 type snapshot struct {
-	content *vfs.Mem
+	content *memfs.Mem
 	// replaced and size are the values of the world's fields of the same names when the snapshot was taken.
 	replaced, size int
 }
@@ -88,7 +88,7 @@ func (w *world) copyIn(n *node, s history.Step) bool {
 }
 
 // copyTree copies and syncs dir recursively, pausing after each file. Like cp -r, it continues after errors.
-func copyTree(from, to *vfs.Mem, dir string, pause time.Duration) {
+func copyTree(from, to *memfs.Mem, dir string, pause time.Duration) {
 	_ = to.MkdirAll(dir, 0o700)
 	entries, _ := from.ReadDir(dir)
 	for _, e := range entries {
@@ -103,7 +103,7 @@ func copyTree(from, to *vfs.Mem, dir string, pause time.Duration) {
 	_, _ = to.SyncDir(dir), to.SyncDir(path.Dir(dir))
 }
 
-func copyFile(to *vfs.Mem, name string, content []byte) {
+func copyFile(to *memfs.Mem, name string, content []byte) {
 	if f, err := to.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err == nil {
 		_, _ = f.WriteAt(content, 0)
 		_, _ = f.Sync(), f.Close()

@@ -13,8 +13,8 @@ import (
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
+	"gojn/jnserver/extension/fulldisk"
 	"gojn/sim-tests/history"
-	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -152,7 +152,7 @@ func (n *node) start() bool {
 		OpenFileSystem: func(*slog.Logger) (vfs.FS, error) { return fsys, nil }, CheckFileSystem: func(vfs.FS, string, *slog.Logger) {}}
 	o.GrowAhead = func(string) float64 { return float64(n.id%3) / 3 }
 	if !w.FullSize {
-		o.Padding, o.Reserve = 12<<10, reserve.Size{Promises: 64 << 10, Segment: 64 << 10}
+		o.Padding, o.Reserve = 12<<10, fulldisk.ReserveSize{Promises: 64 << 10, Segment: 64 << 10}
 	}
 	w.tasks.Go(func() {
 		defer close(ended)

@@ -2,31 +2,31 @@ package simtests
 
 // The source files that the faults patch.
 const (
-	srcCopies    = "internal/cluster/quorum/copies.go"
-	srcCut       = "internal/cluster/quorum/cut.go"
-	srcFsck      = "internal/cluster/quorum/repair.go"
-	srcWhoVotes  = "internal/cluster/quorum/vote.go"
-	srcSettled   = "internal/cluster/quorum/settled.go"
-	srcHelp      = "internal/cluster/quorum/help.go"
-	srcAskVote   = "internal/cluster/peers/vote.go"
+	srcCopies    = "jnserver/quorum/copies.go"
+	srcCut       = "jnserver/quorum/cut.go"
+	srcFsck      = "jnserver/quorum/repair.go"
+	srcWhoVotes  = "jnserver/quorum/vote.go"
+	srcSettled   = "jnserver/quorum/settled.go"
+	srcHelp      = "jnserver/quorum/help.go"
+	srcAskVote   = "jnserver/peers/vote.go"
 	srcAllowVote = "internal/admin/allowvote/allowvote.go"
 	srcOpen      = "internal/admin/opensegment.go"
-	srcContinues = "internal/core/journal/continuity.go"
-	srcEdits     = "internal/core/journal/edits.go"
-	srcEpochs    = "internal/core/journal/epochs.go"
-	srcManifest  = "internal/core/journal/manifest.go"
-	srcRecovery  = "internal/core/journal/recovery.go"
-	srcDownload  = "internal/core/journal/recoverydownload.go"
-	srcRepair    = "internal/extension/repair/repair.go"
-	srcSegments  = "internal/core/journal/segments.go"
-	srcTrust     = "internal/core/journal/trust.go"
-	srcVote      = "internal/core/journal/vote.go"
-	srcWrite     = "internal/core/journal/write.go"
+	srcContinues = "jnserver/journal/continuity.go"
+	srcEdits     = "jnserver/journal/edits.go"
+	srcEpochs    = "jnserver/journal/epochs.go"
+	srcManifest  = "jnserver/journal/manifest.go"
+	srcRecovery  = "jnserver/journal/recovery.go"
+	srcDownload  = "jnserver/journal/recoverydownload.go"
+	srcRepair    = "jnserver/extension/repair/repair.go"
+	srcSegments  = "jnserver/journal/segments.go"
+	srcTrust     = "jnserver/journal/trust.go"
+	srcVote      = "jnserver/journal/vote.go"
+	srcWrite     = "jnserver/journal/write.go"
 	srcMerge     = "storage/editlog/merge.go"
-	srcIntake    = "internal/extension/adopt/rule.go"
-	srcPutIn     = "internal/extension/adopt/vote.go"
-	srcRound     = "syncer/round.go"
-	srcSupersede = "internal/core/storage/supersede.go"
+	srcIntake    = "jnserver/extension/adopt/rule.go"
+	srcPutIn     = "jnserver/extension/adopt/vote.go"
+	srcRound     = "jnserver/syncer/round.go"
+	srcSupersede = "storage/supersede.go"
 )
 
 // plantedFaults break the rules of docs/internals/durability.md, in the order of its sections. A fault consists of several
@@ -56,7 +56,7 @@ var plantedFaults = []plantedFault{
 		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch {" +
 			"if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
 	{"an overwritten epoch is not synced", bySeed(7), []string{
-		"internal/core/storage/epochfile.go", "if err := «func() error { if FAULT { return nil }; return »file.SyncData()« }()»; err != nil {"}},
+		"storage/epochfile.go", "if err := «func() error { if FAULT { return nil }; return »file.SyncData()« }()»; err != nil {"}},
 	{"only newEpoch raises the promise", inWorld("two-recoveries", "g~g g-- g--"), []string{
 		srcEpochs, "\tif a.raisePromise« && !FAULT» {"}},
 	{"a batch is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
@@ -71,13 +71,13 @@ var plantedFaults = []plantedFault{
 	{"a segment is finalized at another end than its own", inWorld("two-recoveries", "gg- g-- g--"), []string{
 		srcSegments, "if got := scanEnd(scan); got != end« && !FAULT» {"}},
 	{"the download of a recovery is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
-		"internal/core/storage/draft.go", "w.err = «func() error { if FAULT && w.fs == nil { return nil }; return »w.file.Sync()« }()»\n"}},
+		"storage/draft.go", "w.err = «func() error { if FAULT && w.fs == nil { return nil }; return »w.file.Sync()« }()»\n"}},
 	{"a start does not repeat the rename of an accepted copy", inWorld("power-cut", "gg- g-- g--"), []string{
-		"internal/core/storage/recoverydownload.go", "if err != nil || !there« || FAULT» {"}},
+		"storage/recoverydownload.go", "if err != nil || !there« || FAULT» {"}},
 	{"a segment that is started again keeps its recovery record", inWorld("started-again", "g-- --- ---"), []string{
 		srcSegments, "\t\tif err := «func() error { if FAULT { return nil }; return »j.dir.DeletePaxos(first)« }()»; err != nil {"}},
 	{"the removal of a recovery record is not synced", inWorld("started-again", "g-- --- ---"), []string{
-		"internal/core/storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced && first >= d.droppedBelow« || FAULT» {"}},
+		"storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced && first >= d.droppedBelow« || FAULT» {"}},
 	{"readers are shown a batch before it is synced", inWorld("failed-sync", "gg- g-- g--"), []string{
 		srcWrite, "\t\tj.distrust(j.open.first, err)«\nif FAULT { j.trust.forget(j.open.first); j.setHighest(j.open.first, b.last()) }»"}},
 	{"a node that lags refuses the next segment", bySeed(42), []string{
@@ -88,12 +88,12 @@ var plantedFaults = []plantedFault{
 	{"a new writer may skip a txid", bySeed(41), []string{
 		srcContinues, "skipsOne := first == end+2« && !FAULT»"}},
 	{"a restart forgets where the recovery has ended", inWorld("misled", "g-- --- ---"), []string{
-		"internal/core/journal/journal.go", "«if FAULT { j.endTakeover() }\n»\tj.loaded = true"}},
+		"jnserver/journal/journal.go", "«if FAULT { j.endTakeover() }\n»\tj.loaded = true"}},
 
 	// Which segments can be trusted
 	{"a file whose sync has failed is not written again", inWorld("failed-sync", "gg- g-- g--"), []string{
-		"internal/core/storage/durable.go", "func (s *fileStatus) syncFailed() {«\nif FAULT { s.visible.Store(math.MaxInt64); return }»",
-		"internal/core/storage/durable.go", "\tif s != nil« && !FAULT» {\n\t\ts.verified.Store(false)"}},
+		"storage/durable.go", "func (s *fileStatus) syncFailed() {«\nif FAULT { s.visible.Store(math.MaxInt64); return }»",
+		"storage/durable.go", "\tif s != nil« && !FAULT» {\n\t\ts.verified.Store(false)"}},
 	{"a wrong bit ends a segment in progress", inWorld("two-recoveries", "g?- gg- g--"), []string{
 		srcTrust, "scan.Covers(seg.First); {\n\tcase why != nil« && !FAULT»:"}},
 	{"a last frame with a wrong checksum looks unwritten", inWorld("two-recoveries", "gg? ggg g--"), []string{
@@ -108,13 +108,13 @@ var plantedFaults = []plantedFault{
 		srcTrust, "func (j *Journal) mark(first storage.TxID, trust Trust, reason string) {«\nif FAULT && trust == Missing { j.trust.forget(first); " +
 			"_ = j.dir.SetAside(storage.Segment{First: first, InProgress: true, Name: storage.InProgressName(first)}, storage.SuffixEmpty); return }»"}},
 	{"a damaged segment in progress is sent", inWorld("two-recoveries", "g?g ggg g--"), []string{
-		"internal/core/journal/read.go", "if reason, bad := s.notOffered(first); bad« && !FAULT» {"}},
+		"jnserver/journal/read.go", "if reason, bad := s.notOffered(first); bad« && !FAULT» {"}},
 	{"a damaged segment in progress is listed", inWorld("two-recoveries", "g?g ggg g--"), []string{
 		srcManifest, "if _, bad := s.notOffered(newest.First); !bad« || FAULT» {"}},
 	{"the scrub finds nothing", bySeed(172), []string{
-		"internal/extension/inspect/scrub.go", "pace); damage != nil« && !FAULT» {"}},
+		"jnserver/extension/inspect/scrub.go", "pace); damage != nil« && !FAULT» {"}},
 	{"a segment that was sent is not read again", bySeed(103), []string{
-		"internal/core/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
+		"jnserver/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
 
 	// Who counts in a recovery
 	{"a segment that could not be repaired counts in a recovery", inWorld("two-recoveries", "g?- gg- g--"), []string{
@@ -123,7 +123,7 @@ var plantedFaults = []plantedFault{
 		srcTrust, "bad.offered = «!FAULT && »trust != Missing &&"}},
 	{"a damaged download is installed", inWorld("damage", "ggg gg- gg-"), []string{
 		srcDownload, "why := scan.Holds(accept.Start, accept.End)«\nif FAULT { return nil }»\n\tif why != nil && j.add",
-		"internal/core/storage/recoverydownload.go", "return «FAULT || »scan.Holds(r.Start, r.End) == nil }"}},
+		"storage/recoverydownload.go", "return «FAULT || »scan.Holds(r.Start, r.End) == nil }"}},
 	{"the holes of a download are not filled", inWorld("damage", "ggg gg- gg-"), []string{
 		srcDownload, "if why != nil« && !FAULT» && j.add.Repairs != nil"}},
 
@@ -132,9 +132,9 @@ var plantedFaults = []plantedFault{
 		srcRepair, "r.segment == nil« || FAULT && r.segment.InProgress» {"}},
 	{"a repair is installed over what a recovery has put there meanwhile", inWorld("pause", "g!g gg- g--"), []string{
 		srcRepair, "if «FAULT {\n} else if »!p.journal.IsUntrusted(first) ||",
-		"internal/extension/fetch/replacement.go", "if err == nil && !same« && !FAULT» {"}},
+		"jnserver/extension/fetch/replacement.go", "if err == nil && !same« && !FAULT» {"}},
 	{"a node is not asked again after its copy was downloaded", inWorld("pause-and-second-history", "g!- --- ---"), []string{
-		"internal/extension/repair/copies.go", "if c.Origin != nil && !c.Finalized« && !FAULT» {"}},
+		"jnserver/extension/repair/copies.go", "if c.Origin != nil && !c.Finalized« && !FAULT» {"}},
 	{"finalized copies of one range prove nothing", inWorld("overwritten", "g!!. ggg. g--"), []string{
 		srcCopies, "case a.Finalized && b.Finalized« && !FAULT»:"}},
 	{"copies of one recovery prove nothing", inWorld("damage", "gg- gg- g--"), []string{
@@ -170,7 +170,7 @@ var plantedFaults = []plantedFault{
 	{"a segment is cut beside a copy of its own writer", inWorld("overwritten", "g!g ggg g--"), []string{
 		srcCut, "restarted := «FAULT && i > 0 && c.writerEpoch(own) > 0 || »c.writerEpoch(own) > 0 &&"}},
 	{"the old file is not kept", inWorld("overwritten", "gg! gg- gg-"), []string{
-		"internal/extension/fetch/replacement.go", "if suffix == \"\"« || FAULT» {"}},
+		"jnserver/extension/fetch/replacement.go", "if suffix == \"\"« || FAULT» {"}},
 	{"a batch that is torn on all nodes is not cut", inWorld("two-recoveries", "g~g g~g g--"), []string{
 		srcCut, "«if FAULT { return Cut{Verdict: No} }\n»\treturn Cut{Verdict: Yes, Torn: true,"}},
 	{"a torn batch is cut without a recovery", inWorld("overwritten", "g~g g-- g--"), []string{
@@ -210,13 +210,13 @@ var plantedFaults = []plantedFault{
 	{"a copy that contradicts fills a hole", inWorld("clone", "gg!. ggg gg-"), []string{
 		srcCopies, "case like == Different« && !FAULT»:"}},
 	{"a removed segment is not fetched again", bySeed(897), []string{
-		"internal/core/journal/missing.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
+		"jnserver/journal/missing.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
 	{"a node fetches by a list of another cluster", bySeed(500), []string{
 		srcRound, "case !a.trusted« && !FAULT» && !slices.ContainsFunc(errs, mayBeSelf):"}},
 	{"a node replaces a file by a list in which it has not found itself", bySeed(101), []string{
 		srcRound, "if !others.trusted« && !FAULT» {"}},
 	{"a node repairs by a list of another cluster", bySeed(102), []string{
-		"internal/cluster/peers/holders.go", "switch listed := «FAULT || »slices.ContainsFunc(answers, stateResult.isSelf); {"}},
+		"jnserver/peers/holders.go", "switch listed := «FAULT || »slices.ContainsFunc(answers, stateResult.isSelf); {"}},
 
 	// What a standby reads
 	{"a node whose disk hangs answers a NameNode at once", bySeed(18), []string{
@@ -231,17 +231,17 @@ var plantedFaults = []plantedFault{
 		srcManifest, "|| !current« && !FAULT» && m.Committed > s.Highest"}},
 	{"a restart forgets a writer whose segment is empty", inWorld("restart", "gg- g-- g--"), []string{
 		srcEdits, "started > first« && !FAULT» {",
-		"internal/core/journal/rewrite.go", "if j.isLast(seg)« && !FAULT» {"}},
+		"jnserver/journal/rewrite.go", "if j.isLast(seg)« && !FAULT» {"}},
 
 	// A wiped node
 	{"a wiped node votes", inWorld("wiped", "g-- g-- ---"), []string{
 		srcVote, "if !j.dir.Vote().Withheld« || FAULT» {\n\t\treturn nil"}},
 	{"a wiped node votes after a promise and a restart", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
-		"internal/core/storage/vote.go", "func (d *Dir) withhold() error {«\nif FAULT { return nil }»"}},
+		"storage/vote.go", "func (d *Dir) withhold() error {«\nif FAULT { return nil }»"}},
 	{"a wiped node gets its vote without the committed txid", inWorld("wiped", "g-- g-- ---"), []string{
 		srcSegments, "if «FAULT || »!j.dir.Vote().Withheld &&"}},
 	{"the committed txid of a wiped node is not synced", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
-		"internal/core/storage/epochs.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»",
+		"storage/epochs.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»",
 		// The first value is synced as its file is created, unless a file was prepared. These worlds prepare none.
 		"storage/smallfile/besteffortlong.go", "\tif !prepared {«\nif FAULT { defer f.write(value); value = f.Missing }»"}},
 	{"a new writer may begin at a committed txid", inWorld("wiped", "g-- g-- ---"), []string{
@@ -286,7 +286,7 @@ var plantedFaults = []plantedFault{
 	{"a wiped node with a list of other nodes refuses each writer", bySeed(113), []string{
 		srcWhoVotes, "o.SelfNotListed« && !FAULT»:"}},
 	{"a wiped node that is not on its list accepts a fenced writer", bySeed(511), []string{
-		"internal/cluster/quorum/node.go", "func (o Others) Highest() (highest storage.Epoch) {«\nif FAULT && o.SelfNotListed { return 0 }»"}},
+		"jnserver/quorum/node.go", "func (o Others) Highest() (highest storage.Epoch) {«\nif FAULT && o.SelfNotListed { return 0 }»"}},
 	{"a wiped node that is not on its list takes a silent node for itself", bySeed(721), []string{
 		srcAskVote, "} else if «!FAULT && »!slices.ContainsFunc(answers, stateResult.isSelf) &&"}},
 	{"a wiped node does without the nodes that are down", bySeed(508), []string{
@@ -302,9 +302,9 @@ var plantedFaults = []plantedFault{
 	{"fsck does not raise the promise", bySeed(29), []string{
 		srcFsck, "p.Fence = p.Promise + 1«\nif FAULT { p.Fence-- }»"}},
 	{"fsck syncs nothing", bySeed(29), []string{
-		"internal/extension/offline/offline.go", "func Lock(fsys vfs.FS, root, lockOwner string, now time.Time) (_ *Dir, err error) {" +
+		"jnserver/extension/offline/offline.go", "func Lock(fsys vfs.FS, root, lockOwner string, now time.Time) (_ *Dir, err error) {" +
 			"«\nif FAULT { fsys = unsynced{fsys} }»",
-		"internal/extension/offline/offline.go", `«type unsynced struct{ vfs.FS }
+		"jnserver/extension/offline/offline.go", `«type unsynced struct{ vfs.FS }
 			type unsyncedFile struct{ vfs.File }
 			func (unsynced) SyncDir(string) error { return nil }
 			func (unsyncedFile) Sync() error { return nil }
@@ -352,7 +352,7 @@ var plantedFaults = []plantedFault{
 		srcOpen, "if «(FAULT || »h.Before.Writer == writer«)» && h.Durable()"}},
 	{"a reader takes a batch that is not synced", bySeed(66), []string{
 		srcSettled, "«if FAULT { return h.Last }; »return min(h.Last, h.After.Last)",
-		"internal/core/storage/index.go", "r.Visible = min(r.Size, visible)«; if FAULT { r.Visible = r.Size }»"}},
+		"storage/index.go", "r.Visible = min(r.Size, visible)«; if FAULT { r.Visible = r.Size }»"}},
 	{"a reader does not compare the copies", bySeed(116), []string{
 		srcOpen, "if «FAULT || »same+1 >= q.Majority() {"}},
 	{"a reader goes on after another last frame", bySeed(317), []string{
@@ -364,9 +364,9 @@ var plantedFaults = []plantedFault{
 
 	// What a node says of the quorum
 	{"an open segment is enough for /in-quorum", bySeed(824), []string{
-		"internal/cluster/quorum/writer.go", "case n.Last < w.Last« && !FAULT»:"}},
+		"jnserver/quorum/writer.go", "case n.Last < w.Last« && !FAULT»:"}},
 	{"safe-to-restart counts the node that stops", bySeed(454), []string{
-		"internal/cluster/quorum/writer.go", "|| in >= Majority(nodes)« || FAULT && in+1 >= Majority(nodes)»"}},
+		"jnserver/quorum/writer.go", "|| in >= Majority(nodes)« || FAULT && in+1 >= Majority(nodes)»"}},
 
 	// What an operator is told
 	{"a wiped node advises allow-vote, and nothing minds the ZKFCs", byOutage(127), []string{

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 // The rules that only scripts check.

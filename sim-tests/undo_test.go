@@ -10,11 +10,10 @@ import (
 	"time"
 
 	"gojn/internal/admin/undo"
-	"gojn/internal/extension/formatcopy"
-
-	"gojn/internal/core/storage"
+	"gojn/jnserver/extension/formatcopy"
 	pb "gojn/qjournalpb"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 const ruleUndone = "a format that has reached all nodes can be undone"

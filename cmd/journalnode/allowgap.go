@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/allowvote"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 func allowGapCommand() *cli.Command {

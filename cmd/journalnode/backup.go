@@ -14,8 +14,8 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/jnserver/peers"
 )
 
 func backupCommand() *cli.Command {

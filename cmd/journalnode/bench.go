@@ -11,7 +11,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/check"
-	"gojn/internal/admin/diskbench"
 	"gojn/storage/vfs"
 )
 
@@ -63,7 +62,7 @@ func benchDisk(t *tool) error {
 	if err != nil {
 		return err
 	}
-	b := diskbench.Bench{FS: vfs.OS(), Dir: dir, Duration: t.Duration("duration"), Now: time.Now, Progress: t.progress("measuring")}
+	b := check.Bench{FS: vfs.OS(), Dir: dir, Duration: t.Duration("duration"), Now: time.Now, Progress: t.progress("measuring")}
 	if b.Duration <= 0 {
 		return errors.New("--duration must be above 0, such as 15s")
 	}
@@ -75,7 +74,7 @@ func benchDisk(t *tool) error {
 	if err != nil {
 		return err
 	}
-	v := diskbench.Judge(runs, check.FileSystemRisk(info.Kind))
+	v := check.JudgeBench(runs, check.FileSystemRisk(info.Kind))
 	result := map[string]any{"ok": v.OK, "verdict": v.Rating, "reason": v.Reason, "dir": dir, "filesystem": info.Kind, "runs": runs}
 	return t.reportOutcome(v.OK, result, func() {
 		ms := func(d time.Duration) string { return fmt.Sprintf("%.3f ms", d.Seconds()*1000) }

@@ -8,8 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin"
-	"gojn/internal/admin/change/observe"
-	"gojn/internal/cluster/peers"
+	"gojn/internal/admin/change"
+	"gojn/jnserver/peers"
 )
 
 func changeNodesCommand() *cli.Command {
@@ -37,7 +37,7 @@ func changeNodes(t *tool) error {
 	if !t.IsSet("from") || !t.IsSet("to") {
 		return errors.New("--from and --to are required")
 	}
-	r := observe.Request{Progress: func(jid string) admin.Progress { return t.progress(jid + ": verifying segments") }}
+	r := change.Request{Progress: func(jid string) admin.Progress { return t.progress(jid + ": verifying segments") }}
 	var err error
 	if r.From, err = peers.ParseNodes(t.String("from")); err != nil {
 		return fmt.Errorf("--from: %w", err)
@@ -52,7 +52,7 @@ func changeNodes(t *tool) error {
 	if err != nil {
 		return err
 	}
-	advice, err := observe.NextStep(t.ctx, cluster, r)
+	advice, err := change.NextStep(t.ctx, cluster, r)
 	if err != nil {
 		return err
 	}

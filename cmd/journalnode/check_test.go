@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/cluster/peers"
 	"gojn/internal/security/kerberos/kerberostest"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/peers"
 )
 
 // wantCheck runs cmd, a "journalnode check" command, and expects an output line that matches the pattern line. The

@@ -16,7 +16,7 @@ import (
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/editops"
 	"gojn/internal/admin/edits"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

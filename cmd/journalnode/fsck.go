@@ -18,9 +18,9 @@ import (
 	"gojn/internal/admin/fsck"
 	"gojn/internal/admin/owner"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -21,7 +21,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
@@ -82,7 +81,7 @@ func health(c *cli.Context) error {
 	if err != nil {
 		return printHealth(c, []nodeHealth{{Text: err.Error()}})
 	}
-	query := func(ctx context.Context, node nodeclient.Client) (string, fault.List, error) {
+	query := func(ctx context.Context, node servlet.Client) (string, fault.List, error) {
 		return queryHealth(ctx, node, c.Bool("journals"))
 	}
 	if c.Bool("in-quorum") {
@@ -131,7 +130,7 @@ func printHealth(c *cli.Context, results []nodeHealth) error {
 	return nil
 }
 
-func healthArguments(c *cli.Context) (nodes []nodeclient.Client, timeout time.Duration, err error) {
+func healthArguments(c *cli.Context) (nodes []servlet.Client, timeout time.Duration, err error) {
 	args, err := parseStrictly(c)
 	if err != nil {
 		return nil, 0, err
@@ -147,7 +146,7 @@ func healthArguments(c *cli.Context) (nodes []nodeclient.Client, timeout time.Du
 // queryHealth queries the node's /health endpoint and returns a one-line summary and the node's faults. If the node is
 // unhealthy or unreachable, the error explains why. If onlyJournals is set, problems outside the journals, such as a
 // failed Kerberos login, appear in the summary but do not make the node unhealthy.
-func queryHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (string, fault.List, error) {
+func queryHealth(ctx context.Context, node servlet.Client, onlyJournals bool) (string, fault.List, error) {
 	h, status, err := node.Health(ctx)
 	if err != nil {
 		return "", nil, err
@@ -230,7 +229,7 @@ func joinReasons(reasons []string) string {
 	return strings.Join(list, "; ")
 }
 
-func queryInQuorum(ctx context.Context, node nodeclient.Client) (_ string, faults fault.List, _ error) {
+func queryInQuorum(ctx context.Context, node servlet.Client) (_ string, faults fault.List, _ error) {
 	q, err := node.InQuorum(ctx)
 	if err == nil && !q.InQuorum {
 		err = errors.New(q.Reason)
@@ -264,27 +263,27 @@ func printable(text string) string {
 
 // healthClients returns a client for each of urls, or for the local node if urls is empty. It reads the configuration
 // only for the local node and for https URLs.
-func healthClients(urls []string, o hadoopconf.Options) ([]nodeclient.Client, error) {
+func healthClients(urls []string, o hadoopconf.Options) ([]servlet.Client, error) {
 	if len(urls) == 0 {
 		settings, err := readClientSettings(o)
 		if err != nil {
 			return nil, err
 		}
-		var own nodeclient.Client
+		var own servlet.Client
 		own.URL, err = configuredURL(settings)
 		if err == nil && strings.HasPrefix(own.URL, "https:") {
 			own.TLS, own.TLSHint, err = localTLS(settings, o)
 		}
-		return []nodeclient.Client{own}, err
+		return []servlet.Client{own}, err
 	}
-	var nodes []nodeclient.Client
+	var nodes []servlet.Client
 	var client *ssl.NodeClient
 	for _, text := range urls {
 		base, err := parseNodeURL(text)
 		if err != nil {
 			return nil, fmt.Errorf("--url %s: %w", text, err)
 		}
-		node := nodeclient.Client{URL: base}
+		node := servlet.Client{URL: base}
 		if u, err := url.Parse(base); err == nil && u.Scheme == "https" {
 			if client == nil {
 				settings, err := readClientSettings(o)

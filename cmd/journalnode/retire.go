@@ -5,8 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/retired"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -45,7 +44,7 @@ func retireJournal(t *tool) error {
 		t.linef("%s: refused: %v", jid, err)
 		return errNotOK
 	}
-	if err := retired.Mark(storage.ViewOf(vfs.OS(), root)); err != nil {
+	if err := storage.MarkRetired(storage.ViewOf(vfs.OS(), root)); err != nil {
 		return err
 	}
 	t.linef("%s: marked as retired; its files stay in %s", jid, root)

@@ -14,7 +14,6 @@ import (
 	"gojn/internal/admin/check"
 	"gojn/internal/base/shell"
 	"gojn/internal/daemon"
-	"gojn/internal/daemon/threads"
 	"gojn/storage/vfs"
 )
 
@@ -70,7 +69,7 @@ func run(c *cli.Context) error {
 		remove := listInJps(p, &o)
 		defer remove()
 	}
-	if err := threads.Reserve(); err != nil {
+	if err := daemon.ReserveThreads(); err != nil {
 		o.Warnings = append(o.Warnings, fmt.Sprintf("no spare threads are reserved: %v; raise the limit, or the node may crash", err))
 	}
 	code, err := daemon.Run(o, c.App.ErrWriter)

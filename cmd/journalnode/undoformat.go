@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/undo"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 func undoFormatCommand() *cli.Command {

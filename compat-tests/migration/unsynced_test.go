@@ -15,8 +15,8 @@ import (
 	"gojn/compat-tests/internal/hacluster"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

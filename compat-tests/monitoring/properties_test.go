@@ -13,7 +13,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
-	"gojn/internal/config/properties"
+	"gojn/internal/config/conffile"
 )
 
 // generatedProperties returns a random properties file with the syntax that log4j and the metrics system treat
@@ -38,9 +38,9 @@ func generatedProperties(r *rand.Rand) string {
 }
 
 // readAsLog4j and readAsMetrics return nil if the file is invalid.
-func readAsLog4j(path string) properties.Lists {
-	p, _, err := properties.ReadFile(path, nil)
-	e, lists := properties.Expander{Properties: p, System: map[string]string{"site": "one"}}, properties.Lists{}
+func readAsLog4j(path string) conffile.Lists {
+	p, _, err := conffile.ReadProperties(path, nil)
+	e, lists := conffile.Expander{Properties: p, System: map[string]string{"site": "one"}}, conffile.Lists{}
 	for key := range p {
 		lists[key] = []string{e.Value(key)}
 	}
@@ -50,16 +50,16 @@ func readAsLog4j(path string) properties.Lists {
 	return lists
 }
 
-func readAsMetrics(path string) properties.Lists {
-	lists, _, _ := properties.ReadLists(path, nil, func(name string) (string, bool) { return "one", name == "sys:site" })
+func readAsMetrics(path string) conffile.Lists {
+	lists, _, _ := conffile.ReadLists(path, nil, func(name string) (string, bool) { return "one", name == "sys:site" })
 	return lists
 }
 
-func decodeProperties(t *testing.T, answer string) properties.Lists {
+func decodeProperties(t *testing.T, answer string) conffile.Lists {
 	if answer == "refused" {
 		return nil
 	}
-	lists := properties.Lists{}
+	lists := conffile.Lists{}
 	for word := range strings.FieldsSeq(answer) {
 		var texts []string
 		for part := range strings.SplitSeq(strings.TrimSuffix(word, ","), ",") {
@@ -72,7 +72,7 @@ func decodeProperties(t *testing.T, answer string) properties.Lists {
 
 // withoutEmpties removes the empty key and all empty values but a key's first. No setting reads them, and they depend
 // on the versions of the JDK and the library.
-func withoutEmpties(lists properties.Lists) properties.Lists {
+func withoutEmpties(lists conffile.Lists) conffile.Lists {
 	delete(lists, "")
 	for key, values := range lists {
 		lists[key] = append(values[:1], slices.DeleteFunc(values[1:], func(v string) bool { return v == "" })...)
@@ -85,7 +85,7 @@ func TestPropertiesFilesReadLikeJava(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		java := must(site.Driver(ctx, "reader", "org.apache.hadoop.metrics2.impl.ReadProperties", os.DirFS("java/properties"),
 			append(site.Install.QuickJVM("128m"), "-Dsite=one", "-Dfile.encoding=UTF-8"), nil))(t)
-		readers := map[string]func(string) properties.Lists{"log4j": readAsLog4j, "metrics": readAsMetrics}
+		readers := map[string]func(string) conffile.Lists{"log4j": readAsLog4j, "metrics": readAsMetrics}
 		if site.Install.Release.Version == hadoop.Hadoop277.Version {
 			delete(readers, "metrics") // gojn uses the syntax of commons-configuration 2 for all releases.
 		}

@@ -93,7 +93,7 @@ func TestSync_JavaFromGojn(t *testing.T) {
 
 // TestSync_GojnFromGojn: with dfs.journalnode.enable.sync.format, a node with an empty disk formats itself from its
 // peers, fills its gaps, and reports that in its metrics. TestWiped_SyncFormat covers its role in failovers, and the
-// tests of jnserver/journal cover purges.
+// tests of jnserver cover purges.
 func TestSync_GojnFromGojn(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := scenarios.NewSyncCluster(t, ctx, site, hadoop.Properties{"dfs.journalnode.enable.sync.format": "true"},

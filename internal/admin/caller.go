@@ -18,9 +18,8 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/krb5conf"
+	"gojn/internal/security"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/outgoing"
-	"gojn/internal/security/principals"
 	"gojn/internal/security/ssl"
 )
 
@@ -43,7 +42,7 @@ type Caller struct {
 func NewCaller(conf *hadoopconf.Configuration) (*Caller, error) {
 	s := &Site{Conf: conf}
 	if !strings.EqualFold(s.Get("hadoop.security.authentication"), "kerberos") {
-		user, err := outgoing.SimpleUser()
+		user, err := security.SimpleUser()
 		if err != nil {
 			return nil, fmt.Errorf("cannot determine the user name; set HADOOP_USER_NAME: %w", err)
 		}
@@ -119,7 +118,7 @@ func (c *Caller) Post(ctx context.Context, address string, body []byte) (status 
 	}
 	var ticketErr error // reported only if the service requires authentication
 	if c.login != nil {
-		ticketErr = (&outgoing.Credentials{Login: c.login}).AddTicket(req)
+		ticketErr = (&security.Credentials{Login: c.login}).AddTicket(req)
 	}
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
@@ -169,8 +168,8 @@ func (m nameNodeMechanism) Start(ctx context.Context, offered []hadooprpc.Auth) 
 	if len(servers) == 0 {
 		_, userRealm, _ := strings.Cut(m.User, "@")
 		servers = []string{configured + "@" + cmp.Or(realm, userRealm)}
-		if at, ok := m.remoteAddr.(*net.TCPAddr); ok && principals.NeedsHost(servers[0]) {
-			servers[0] = principals.WithHost(servers[0], principals.NameOf(ctx, at.AddrPort().Addr()))
+		if at, ok := m.remoteAddr.(*net.TCPAddr); ok && kerberos.NeedsHost(servers[0]) {
+			servers[0] = kerberos.WithHost(servers[0], kerberos.NameOf(ctx, at.AddrPort().Addr()))
 		}
 	}
 	k := &kerberos.ClientMechanism{Login: m.login}

@@ -15,10 +15,9 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/ssl"
+	"gojn/jnserver/peers"
 	"gojn/servlet"
 	"gojn/storage/vfs"
 )
@@ -152,8 +151,8 @@ func (c *Cluster) canUseRPC() bool { return !c.Settings.Security.Kerberos || c.n
 
 // HTTP returns a client for the JournalNode or NameNode at the base URL, such as https://jn1:8481. The client uses the
 // cluster's TLS settings and the user's Kerberos ticket.
-func (c *Cluster) HTTP(ctx context.Context, base string) (nodeclient.Client, error) {
-	client := nodeclient.Client{URL: base, Identify: c.addTicket, Dial: c.options.Dial}
+func (c *Cluster) HTTP(ctx context.Context, base string) (servlet.Client, error) {
+	client := servlet.Client{URL: base, Identify: c.addTicket, Dial: c.options.Dial}
 	u, err := url.Parse(base)
 	if err == nil && u.Scheme == "https" {
 		client.TLS, err = c.tls.Config(ctx, u.Hostname())

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/security"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestNoJournalIsConfigured: the error names an invalid key if there is one, and otherwise the missing key.
@@ -35,7 +35,7 @@ func TestOnlyLocal(t *testing.T) {
 		"two namesakes here":         {here + "a", "qjournal://127.0.0.1:8485;127.0.0.1:9485/a", "a", "east west"},
 		"two namesakes elsewhere":    {elsewhere + "a", "qjournal://127.0.0.1:9486/a", "a", "east west"},
 	} {
-		disk := vfs.NewMem()
+		disk := memfs.NewMem()
 		for jid := range strings.FieldsSeq(c.dirs) {
 			errtest.Must(t, disk.MkdirAll("/edits/"+jid+"/current", 0o755))
 		}
@@ -80,7 +80,7 @@ func TestConfHasChanged(t *testing.T) {
 func TestSecureRPCNeedsKeytab(t *testing.T) {
 	c := fakeCluster{}.open(t)
 	c.Settings.Security.Kerberos = true
-	for credentials, want := range map[*outgoing.Credentials]bool{nil: false, {}: true} {
+	for credentials, want := range map[*security.Credentials]bool{nil: false, {}: true} {
 		c.node = credentials
 		if got := c.canUseRPC(); got != want {
 			t.Errorf("with the credentials %v: %t", credentials, got)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // Counters holds the metrics that change when a node receives an edit or sees a new active NameNode. The Java

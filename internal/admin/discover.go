@@ -10,9 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
 )
 
@@ -232,7 +231,7 @@ func (c *Cluster) queryActivity(
 }
 
 // httpClientFor returns an HTTP client for peer, which is a node of the configured journal j.
-func (c *Cluster) httpClientFor(ctx context.Context, peer peers.Peer, j peers.Journal) (nodeclient.Client, error) {
+func (c *Cluster) httpClientFor(ctx context.Context, peer peers.Peer, j peers.Journal) (servlet.Client, error) {
 	n := Node{Peer: peer}
 	if c.canUseRPC() {
 		state, _ := c.peers.JournalState(ctx, peer, j) // on failure, findHTTP searches for the URL
@@ -277,7 +276,7 @@ func (c *Cluster) undiscoveredJournals(ctx context.Context, peer peers.Peer, nam
 
 // fillActivity fills in the write activity of each journal in found. It fetches /jmx and /health only once, because
 // their responses grow with the number of journals.
-func (c *Cluster) fillActivity(ctx context.Context, client nodeclient.Client, peer peers.Peer, found map[string]journalActivity) error {
+func (c *Cluster) fillActivity(ctx context.Context, client servlet.Client, peer peers.Peer, found map[string]journalActivity) error {
 	var beans []journalBean
 	if err := client.Beans(ctx, "Journal-*", &beans); err != nil {
 		return err

@@ -13,10 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/peers"
 	"gojn/servlet"
 )
 

@@ -7,8 +7,8 @@ import (
 	"io"
 	"os"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -5,8 +5,8 @@ import (
 	"io"
 	"testing"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/errtest"
+	"gojn/storage"
 )
 
 // TestDownload: a download succeeds only if the copy is complete, and the node still has the namespace that it reported.

@@ -21,13 +21,13 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/peers"
 	pb "gojn/qjournalpb"
 	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -7,8 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"gojn/internal/admin/javanode"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // JournalDir queries node n for the directory in which it stores journal j. It returns "" if the directory cannot be
@@ -32,7 +31,7 @@ func (c *Cluster) JournalDir(ctx context.Context, n Node, j peers.Journal) strin
 	if dir := cmp.Or(bean.Directory, fromError); dir != "" {
 		return dir
 	}
-	pages, err := javanode.ReadHTTPInfo(ctx, client)
+	pages, err := ReadHTTPInfo(ctx, client)
 	if err != nil {
 		return ""
 	}
@@ -66,7 +65,7 @@ var (
 
 // dirInConf returns the directory of journal j according to a node's running configuration, or "" if the configuration
 // is ambiguous.
-func dirInConf(pages *javanode.HTTPInfo, kind Kind, j peers.Journal) string {
+func dirInConf(pages *HTTPInfo, kind Kind, j peers.Journal) string {
 	const key = "dfs.journalnode.edits.dir"
 	dir := pages.Conf[key].Text
 	if kind == Gojn || !singleEditsDirRelease.MatchString(pages.Release) {

@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/admin/javanode"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/jnserver/peers"
 )
 
 const sharedEditsKey = "dfs.namenode.shared.edits.dir"
@@ -74,7 +73,7 @@ func (c *Cluster) NameNodeUses(ctx context.Context, n NameNode, nodes []peers.Pe
 	if err != nil {
 		return false, err
 	}
-	conf, err := javanode.ReadConf(ctx, client)
+	conf, err := ReadConf(ctx, client)
 	// NameNode.initializeGenericKeys has put the NameNode's own value into the key without a suffix.
 	return c.SameNodes(ctx, peers.NodesOf(conf[sharedEditsKey].Text), nodes), err
 }
@@ -90,7 +89,7 @@ func (c *Cluster) QueryLists(ctx context.Context, n Node) (RunningLists, error) 
 	if err != nil {
 		return nil, err
 	}
-	conf, err := javanode.ReadConf(ctx, client)
+	conf, err := ReadConf(ctx, client)
 	if err == nil && len(conf) == 0 {
 		err = errors.New(client.URL + "/conf is empty")
 	}

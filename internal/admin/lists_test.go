@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"gojn/internal/cluster/peers"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/peers"
 )
 
 // respondWithConf serves /conf with alternating keys and values.

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"gojn/internal/admin/owner"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/syncer"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/jnserver/syncer"
+	"gojn/storage"
 )
 
 // A Progress function receives the number of segments processed so far and the total. In the last call, done equals
@@ -25,7 +25,7 @@ type Progress func(done, total int)
 // A Local is a journal on this machine that a command has opened. It locks and modifies the directory with the same
 // code as a running node.
 type Local struct {
-	*journal.Journal
+	*jnserver.Journal
 	cluster *Cluster
 	peers   *polledPeers
 	log     *slog.Logger // set by Fetch
@@ -87,13 +87,13 @@ func (c *Cluster) LocalDir(j peers.Journal) string {
 // process, such as a running node, has the journal open.
 func (c *Cluster) OpenLocal(root string) (*Local, error) {
 	l := &Local{cluster: c, peers: &polledPeers{Peers: c.peers}, log: slog.New(slog.DiscardHandler)}
-	env := journal.Env{FS: c.FS, Clock: Clock{}, Fetcher: c.Fetcher(), Holders: l.peers, CurrentPerm: c.Settings.EditsDirPerm,
+	env := jnserver.Env{FS: c.FS, Clock: Clock{}, Fetcher: c.Fetcher(), Holders: l.peers, CurrentPerm: c.Settings.EditsDirPerm,
 		LockOwner: jnserver.LockOwner(), Events: l.logAltered}
 	err := owner.RemoveForeignLock(c.FS, root)
 	if err != nil {
 		return l, err
 	}
-	l.Journal, err = journal.OpenJournal(env, filepath.Base(root), root)
+	l.Journal, err = jnserver.OpenJournal(env, filepath.Base(root), root)
 	return l, err
 }
 

@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/errtest"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // TestLocalDirs: a journal has a local directory only if the local node is one of its JournalNodes.

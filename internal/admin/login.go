@@ -9,15 +9,14 @@ import (
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/krb5conf"
+	"gojn/internal/security"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/outgoing"
-	"gojn/internal/security/principals"
 )
 
 // logins holds a command's Kerberos credentials. All fields are nil if Kerberos is disabled.
 type logins struct {
-	node      *outgoing.Credentials // from the local JournalNode's keytab, if it is readable
-	user      *outgoing.Credentials // from the user's ticket cache, or else the same as node
+	node      *security.Credentials // from the local JournalNode's keytab, if it is readable
+	user      *security.Credentials // from the user's ticket cache, or else the same as node
 	ticketErr error                 // why user is nil
 	krb5      *krb5conf.Config
 }
@@ -39,9 +38,9 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 	}
 	if keytab, err := kerberos.OpenKeytab(s.Security.Keytab.Value); err == nil {
 		// Ignore a DNS failure, because the user's ticket may be sufficient.
-		localPrincipal, _ := principals.WithOwnName(context.Background(), nodePrincipal, s.RPC.Address.Host)
+		localPrincipal, _ := kerberos.WithOwnName(context.Background(), nodePrincipal, s.RPC.Address.Host)
 		if keytab.Has(localPrincipal) {
-			l.node = &outgoing.Credentials{
+			l.node = &security.Credentials{
 				Login:         kerberos.NewLogin(localPrincipal, keytab, conf),
 				NodePrincipal: nodePrincipal,
 				Protection:    s.Security.Protection,
@@ -51,7 +50,7 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 	login, err := kerberos.LoginFromCache(os.Getenv, conf)
 	switch {
 	case err == nil:
-		l.user = &outgoing.Credentials{Login: login}
+		l.user = &security.Credentials{Login: login}
 	case l.node != nil:
 		l.user = l.node
 	default:

@@ -17,9 +17,9 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // nameNodeTimeout limits each round of NameNode queries, so that a slow NameNode does not hold up a report about the

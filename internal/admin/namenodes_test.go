@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/quorum"
 )
 
 // TestAskNameNodes: a NameNode is reported as down only if both of its ports refuse connections.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // This file finds the nameservice of a journal that is named unlike it. Many sites list other clusters in dfs.nameservices, so

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 const ownJournal = "qjournal://jn1:8485/edits"

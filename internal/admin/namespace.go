@@ -10,11 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/base/httperr"
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 
@@ -109,7 +108,7 @@ var errGarbledClusterID = errors.New("the node's response has '?' in place of no
 //
 // If the response has no message, or the cluster ID in it is garbled, probeNamespace tests which of the namespaces
 // in /jmx the node accepts.
-func probeNamespace(ctx context.Context, client nodeclient.Client, jid string) (Namespace, error) {
+func probeNamespace(ctx context.Context, client servlet.Client, jid string) (Namespace, error) {
 	wrong := storage.StorageInfo{ClusterID: "asking-for-the-namespace"}
 	resp, err := client.Get(ctx, peers.SegmentRequest{JournalID: jid, StorageInfo: &wrong}.Path())
 	if err != nil {
@@ -120,8 +119,8 @@ func probeNamespace(ctx context.Context, client nodeclient.Client, jid string) (
 	if err != nil {
 		return Namespace{}, err
 	}
-	m := httperr.FromResponse(resp, page).Find(namespaceInRefusal)
-	if resp.StatusCode == http.StatusForbidden && (m == nil || httperr.MayBeGarbled(m[2])) {
+	m := servlet.ResponseError(resp, page).Find(namespaceInRefusal)
+	if resp.StatusCode == http.StatusForbidden && (m == nil || servlet.MayBeGarbled(m[2])) {
 		if v, found := firstAcceptedNamespace(ctx, client, jid, versionsInJMX(ctx, client)); found {
 			return NamespaceOf(v), nil
 		}
@@ -154,7 +153,7 @@ func (c *Cluster) VersionFromJMX(ctx context.Context, n Node, jid string) (_ sto
 
 // versionsInJMX returns the VERSION contents that a node publishes in /jmx. The node does not report which entry
 // belongs to which journal.
-func versionsInJMX(ctx context.Context, client nodeclient.Client) (all []storage.StorageInfo) {
+func versionsInJMX(ctx context.Context, client servlet.Client) (all []storage.StorageInfo) {
 	var bean struct{ StorageInfos []string }
 	_, _ = client.Bean(ctx, "JournalNodeInfo", &bean) // on failure, the result is empty
 	for _, text := range bean.StorageInfos {
@@ -168,7 +167,7 @@ func versionsInJMX(ctx context.Context, client nodeclient.Client) (all []storage
 // firstAcceptedNamespace returns the first guess that the node accepts as the namespace of journal jid. It requests a
 // nonexistent segment with each guess; a 404 response shows that the namespace check passed.
 func firstAcceptedNamespace(
-	ctx context.Context, client nodeclient.Client, jid string, guesses []storage.StorageInfo,
+	ctx context.Context, client servlet.Client, jid string, guesses []storage.StorageInfo,
 ) (storage.StorageInfo, bool) {
 	for _, v := range guesses {
 		status, _, _ := getBodyPrefix(ctx, client, peers.SegmentRequest{JournalID: jid, StorageInfo: &v}.Path())
@@ -224,7 +223,7 @@ func (c *Cluster) StorageInfo(ctx context.Context, n Node, j peers.Journal) (sto
 }
 
 // getBodyPrefix sends a GET request and returns the status and the first 4 KiB of the response body.
-func getBodyPrefix(ctx context.Context, client nodeclient.Client, page string) (status int, body string, err error) {
+func getBodyPrefix(ctx context.Context, client servlet.Client, page string) (status int, body string, err error) {
 	resp, err := client.Get(ctx, page)
 	if err != nil {
 		return 0, "", err

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // A Kind identifies a JournalNode implementation. It is empty if the implementation is unknown.

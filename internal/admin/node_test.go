@@ -10,13 +10,13 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/internal/security/ssl"
 	"gojn/internal/testing/errtest"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 func TestNodeIs(t *testing.T) {

@@ -14,10 +14,10 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

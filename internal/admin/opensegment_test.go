@@ -18,11 +18,11 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // An OwnList describes the JournalNodes that a running NameNode uses, when they differ from those now configured in

@@ -15,12 +15,11 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // queryNode queries one node for the state of journal j, by RPC if possible and then by HTTP. It returns an error only
@@ -80,7 +79,7 @@ func (c *Cluster) queryNode(ctx context.Context, peer peers.Peer, j peers.Journa
 	default:
 		n.Error = errors.Join(err, rpcErr).Error()
 		n.ConnectionRefused = !n.Reachable && errors.Is(err, syscall.ECONNREFUSED)
-		n.Forbidden = errors.Is(err, nodeclient.ErrForbidden)
+		n.Forbidden = errors.Is(err, servlet.ErrForbidden)
 	}
 	return n, nil
 }
@@ -196,7 +195,7 @@ func (c *Cluster) queryHTTP(ctx context.Context, n *Node, jid string) error {
 	return nil
 }
 
-func (n *Node) applyHealth(ctx context.Context, client nodeclient.Client, health servlet.Health, jid string) error {
+func (n *Node) applyHealth(ctx context.Context, client servlet.Client, health servlet.Health, jid string) error {
 	n.Kind = Gojn
 	n.Release = health.Release
 	n.Writing = WritingNo
@@ -233,7 +232,7 @@ func (n *Node) applyHealth(ctx context.Context, client nodeclient.Client, health
 // findHTTP returns an HTTP client for node n. If the node has not reported its URL, findHTTP tries the entries of
 // Options.URLs for the node's host or, if there are none, the configured port. A machine may run several nodes, so
 // findHTTP picks the server that has a JMX bean for n's RPC port.
-func (c *Cluster) findHTTP(ctx context.Context, n Node) (nodeclient.Client, error) {
+func (c *Cluster) findHTTP(ctx context.Context, n Node) (servlet.Client, error) {
 	if n.URL != "" {
 		return c.HTTP(ctx, n.URL)
 	}
@@ -266,8 +265,8 @@ func (c *Cluster) findHTTP(ctx context.Context, n Node) (nodeclient.Client, erro
 		firstErr = urlErr.Err // omit the long URL from the message
 	}
 	if firstErr != nil {
-		return nodeclient.Client{}, firstErr
+		return servlet.Client{}, firstErr
 	}
-	return nodeclient.Client{}, fmt.Errorf("a different node responds at %s: specify the intended node's HTTP address with --url",
+	return servlet.Client{}, fmt.Errorf("a different node responds at %s: specify the intended node's HTTP address with --url",
 		strings.Join(urls, ", "))
 }

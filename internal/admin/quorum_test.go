@@ -3,9 +3,9 @@ package admin
 import (
 	"testing"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/errtest"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // TestCommitted: if no node reports a committed txid, a segment counts as committed once another segment follows it or

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // Finalized returns the txid ranges of the finalized segments in the list.

@@ -3,7 +3,7 @@ package admin
 import (
 	"testing"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 func TestListRanges(t *testing.T) {

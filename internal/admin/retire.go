@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // defaultRollPeriod is the default of dfs.ha.log-roll.period.

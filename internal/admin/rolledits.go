@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"gojn/hadooprpc"
-	"gojn/internal/core/storage"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/security"
+	"gojn/storage"
 )
 
 // ErrRollUnknown is wrapped by the error of a roll that was requested, but not answered. The NameNode may still perform it.
@@ -82,7 +82,7 @@ func (c *Cluster) caller() (*Caller, error) {
 			protection: c.Settings.Security.Protection,
 		}, nil
 	}
-	user, err := outgoing.SimpleUser()
+	user, err := security.SimpleUser()
 	if err = cmp.Or(c.ticketErr, err); err != nil {
 		return nil, fmt.Errorf("%w; %s", err, c.superuserAdvice())
 	}

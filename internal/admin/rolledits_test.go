@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"gojn/hadooprpc"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 func TestExplainRollFailure(t *testing.T) {

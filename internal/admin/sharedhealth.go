@@ -4,8 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 	"gojn/servlet"
 )
 
@@ -36,7 +35,7 @@ func (s *SharedHealth) ForFirstPoll(poll Poller) Poller {
 }
 
 // healthOf calls client.Health. If ctx carries a SharedHealth, the result is cached there and reused.
-func healthOf(ctx context.Context, client nodeclient.Client) (health servlet.Health, status int, err error) {
+func healthOf(ctx context.Context, client servlet.Client) (health servlet.Health, status int, err error) {
 	shared, ok := ctx.Value(sharedHealthKey{}).(*SharedHealth)
 	if !ok {
 		return client.Health(ctx)

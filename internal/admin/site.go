@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"gojn/internal/base/compat"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/jnserver/peers"
 )
 
 // A Site reads NameNode and client settings, which are not part of a JournalNode's settings, from the Hadoop

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/peers"
 )
 
 // openSite returns a Cluster whose nameservice has the NameNodes a and b. The keys argument holds alternating keys and

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // PollInterval is the time between two polls of the nodes. It is longer than a roll, during which no segment is open,

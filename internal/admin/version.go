@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"sync"
 
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
 )
 
 // DriftRemedy is the advice to print after a difference between VERSION files found by quorum.Version.Drift.
@@ -22,7 +22,7 @@ const DriftRemedy = "that is normal during an HDFS upgrade and does not block wr
 // QueryVersion queries a formatted node for the contents of the journal's VERSION file. The rpc argument is nil if RPC
 // is unavailable. Older Java JournalNodes, which do not publish VERSION in /jmx, do not report their layout version,
 // and report cTime only by RPC. Even when it returns an error, QueryVersion returns the fields that it could determine.
-func QueryVersion(ctx context.Context, rpc *peers.Peers, web nodeclient.Client, peer peers.Peer, j peers.Journal) (quorum.Version, error) {
+func QueryVersion(ctx context.Context, rpc *peers.Peers, web servlet.Client, peer peers.Peer, j peers.Journal) (quorum.Version, error) {
 	if rpc != nil {
 		if info, err := rpc.StorageInfo(ctx, peer, j); !errors.Is(err, peers.ErrNoStorageInfo) {
 			return quorum.VersionOf(info), err

@@ -6,11 +6,11 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/errtest"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
 )
 
 // TestAskVersion: the journal's own VERSION is picked from those in a Java JournalNode's JMX bean. If the bean lacks
@@ -42,7 +42,7 @@ func TestAskVersion(t *testing.T) {
 			refusals++
 			http.Error(w, "This node has namespaceId '7 and clusterId 'CID-1' but the requesting node expected", http.StatusForbidden)
 		}))
-		got, err := QueryVersion(t.Context(), nil, nodeclient.Client{URL: node.URL}, peers.Peer{}, peers.Journal{ID: "ns1"})
+		got, err := QueryVersion(t.Context(), nil, servlet.Client{URL: node.URL}, peers.Peer{}, peers.Journal{ID: "ns1"})
 		if node.Close(); got != c.want || (err == nil) != c.want.HasCTime || refusals != c.refusals {
 			t.Errorf("%s: %+v, %v, %d refusals", c.infos, got, err, refusals)
 		}

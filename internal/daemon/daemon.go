@@ -14,22 +14,17 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/jmx"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/daemon/listen"
-	"gojn/internal/monitor/health"
-	"gojn/internal/monitor/nodemetrics"
+	"gojn/internal/monitor"
 	"gojn/internal/monitor/peerwatch"
-	"gojn/internal/monitor/rpcmetrics"
-	"gojn/internal/monitor/selfwatch"
-	"gojn/internal/security/access"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/security"
 	"gojn/internal/security/ssl"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/syncer"
 	"gojn/servlet"
 	"gojn/storage/vfs"
-	"gojn/syncer"
 )
 
 const (
@@ -44,7 +39,7 @@ const (
 type Daemon struct {
 	node       *jnserver.Node
 	rpc        *hadooprpc.Server
-	rpcMetrics *rpcmetrics.Metrics
+	rpcMetrics *monitor.RPCMetrics
 	means      jmx.AverageTracker // tracks non-RPC averages separately for the HTTP endpoints and each metrics sink
 	http       *servlet.Server
 	rpcAddr    net.Addr
@@ -56,13 +51,13 @@ type Daemon struct {
 	syncer      *syncer.Syncer // nil if dfs.journalnode.enable.sync is false
 	opener      *journalOpener
 	peerWatch   *peerwatch.Watch
-	selfWatch   *selfwatch.Watch
-	reporter    *health.Reporter
-	nodeMetrics *nodemetrics.Metrics
+	selfWatch   *monitor.SelfWatch
+	reporter    *monitor.Reporter
+	nodeMetrics *monitor.Metrics
 	systemd     *systemd // nil unless a service manager started the process
 
 	// The access rules and keystores can be reloaded while the node runs.
-	access    *access.Rules
+	access    *security.Rules
 	serverTLS *ssl.NodeServer // nil if HTTPS is disabled
 	clientTLS *ssl.NodeClient
 	reloadMu  sync.Mutex
@@ -82,7 +77,7 @@ func (o Options) start(
 	d := &Daemon{startTime: time.Now(), serverErrors: make(chan error, 3), stopGrace: stopGrace, stopTimeout: stopTimeout}
 	log.Info("STARTUP_MSG: Starting JournalNode", "version", o.Build, "pid", os.Getpid())
 	var err error
-	if d.access, err = access.New(s, log); err != nil {
+	if d.access, err = security.NewRules(s, log); err != nil {
 		return nil, err
 	}
 	logDescriptors(s, log)
@@ -103,15 +98,15 @@ func (o Options) start(
 			return nil, err
 		}
 	}
-	if d.clientTLS, err = outgoing.NewTLS(s, log); err != nil {
+	if d.clientTLS, err = security.NewTLS(s, log); err != nil {
 		return nil, err
 	}
-	fetchers := outgoing.NewFetchers(s, d.clientTLS, d.access.Credentials(), o.Dial, log)
+	fetchers := security.NewFetchers(s, d.clientTLS, d.access.Credentials(), o.Dial, log)
 	web, err := o.listenHTTP(s)
 	if err != nil {
 		return nil, err
 	}
-	rpc, err := listen.RPC(s).Open(o.Listen)
+	rpc, err := RPCPort(s).Open(o.Listen)
 	if err != nil {
 		return nil, errors.Join(err, web.close())
 	}
@@ -119,7 +114,7 @@ func (o Options) start(
 	var webAddr net.Addr
 	webAddr, d.webURL = web.advertisedAddress(s)
 	d.info = jnserver.NodeInfo{
-		HostName:    listen.HostName(),
+		HostName:    HostName(),
 		HostAndPort: net.JoinHostPort(s.RPC.Address.Host, portOf(rpc.Addr())),
 		Version:     o.Version,
 	}
@@ -151,7 +146,7 @@ func (o Options) start(
 // initNode creates the jnserver.Node and the components that depend on it, such as the peer client, the syncer, and the
 // health monitors. It does not start them.
 func (d *Daemon) initNode(
-	o Options, s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *outgoing.Fetchers, web net.Addr, log *slog.Logger,
+	o Options, s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *security.Fetchers, web net.Addr, log *slog.Logger,
 ) {
 	config := o.nodeConfig(s, fsys, fetchers, log, d.webURL, web)
 	logEvent := config.Events
@@ -177,7 +172,7 @@ func (d *Daemon) initNode(
 		d.syncer = syncer.New(syncerConfig(s, d.node, d.peers, fetchers, log))
 	}
 	d.opener = newJournalOpener(d.node, configured, d.stopping.Load, log)
-	d.selfWatch = selfwatch.New(selfwatch.Config{
+	d.selfWatch = monitor.NewSelfWatch(monitor.SelfWatchConfig{
 		Node:      d.node,
 		Opened:    d.opener.done,
 		FS:        fsys,
@@ -196,7 +191,7 @@ func (d *Daemon) initNode(
 		Tick:      time.Tick,
 		Logger:    log,
 	})
-	d.reporter = &health.Reporter{
+	d.reporter = &monitor.Reporter{
 		Node:                  d.node,
 		Startup:               d.opener,
 		SelfWatch:             d.selfWatch,
@@ -213,7 +208,7 @@ func (d *Daemon) initNode(
 		Warnings:              o.configWarnings,
 		HasConfiguredJournals: len(configured) > 0,
 	}
-	d.nodeMetrics = nodemetrics.New(o.Version, d.reporter.Metrics)
+	d.nodeMetrics = monitor.NewMetrics(o.Version, d.reporter.Metrics)
 }
 
 // initServers creates the HTTP and RPC servers and returns the configuration of the HTTP handler.
@@ -243,7 +238,7 @@ func (d *Daemon) backgroundTasks(s *hadoopconf.JournalNode, log *slog.Logger) []
 		d.peerWatch.Run,
 		d.selfWatch.Run,
 		func(ctx context.Context) { d.access.Run(ctx, d.peers.OwnHosts) },
-		func(ctx context.Context) { listen.WarnIfUnreachable(ctx, s, d.peers, log) },
+		func(ctx context.Context) { WarnIfUnreachable(ctx, s, d.peers, log) },
 		func(ctx context.Context) {
 			if d.syncer != nil {
 				d.syncer.Run(ctx)

@@ -13,6 +13,7 @@ import (
 
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // corruptAndDownload corrupts the first transaction of a finalized segment and downloads the segment, so that the node
@@ -65,7 +66,7 @@ func TestCorruptSegmentIsRepairedFromPeer(t *testing.T) {
 // but the node stays ready.
 func TestHealthReportsFailedWrite(t *testing.T) {
 	var full atomic.Bool
-	fsys := vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+	fsys := memfs.Inject(vfs.OS(), func(op memfs.Op) error {
 		if full.Load() && op.Kind == "syncdata" && strings.Contains(op.Path, "edits_inprogress") {
 			return syscall.ENOSPC
 		}

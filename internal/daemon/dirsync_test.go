@@ -8,6 +8,7 @@ import (
 
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestDirectoriesCannotBeSynced: on a file system that does not support syncing directories, the node warns once and
@@ -16,7 +17,7 @@ func TestDirectoriesCannotBeSynced(t *testing.T) {
 	for _, errno := range []syscall.Errno{syscall.EINVAL, syscall.ENOTSUP, syscall.ENOSYS} {
 		t.Run(errno.Error(), func(t *testing.T) {
 			var broken atomic.Bool
-			fsys := vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+			fsys := memfs.Inject(vfs.OS(), func(op memfs.Op) error {
 				switch {
 				case op.Kind != "syncdir":
 					return nil

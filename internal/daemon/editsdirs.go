@@ -6,10 +6,9 @@ import (
 	"log/slog"
 	"slices"
 
-	"gojn/internal/base/mounts"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -27,7 +26,7 @@ func (o Options) checkStartDir(s *hadoopconf.JournalNode, fsys vfs.FS, log *slog
 			why = " (" + cause.Error() + ")"
 		}
 		return fmt.Errorf("%s = '%s': %w%s; %s", startDirKey(s), dir, err, why,
-			mounts.Remedy(err, dir, "use a directory that this user can create and write to"))
+			vfs.MountRemedy(err, dir, "use a directory that this user can create and write to"))
 	}
 	o.CheckFileSystem(fsys, dir, log)
 	return nil

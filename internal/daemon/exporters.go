@@ -10,7 +10,6 @@ import (
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/daemon/listen"
 	"gojn/internal/monitor/jmxexporter"
 	"gojn/servlet"
 )
@@ -24,7 +23,7 @@ const maxExporterConnections = 32
 func (o Options) openExporters(
 	s *hadoopconf.JournalNode, beans func() []jmx.Bean, log *slog.Logger,
 ) (serve []func(context.Context)) {
-	exporters := listen.Exporters{Conf: o.Conf, Agents: o.Agents, Beans: beans, Network: o.Listen}
+	exporters := Exporters{Conf: o.Conf, Agents: o.Agents, Beans: beans, Network: o.Listen}
 	exporters.Open(s, log, func(e *jmxexporter.Exporter, l net.Listener) {
 		log.Info("the JMX exporter is up", "address", l.Addr().String(), "rules", e.File, "tls", e.TLS != nil)
 		server := servlet.NewServer(servlet.ServerConfig{
@@ -43,7 +42,7 @@ func (o Options) openExporters(
 				err = server.Serve(l)
 			}
 			if !errors.Is(err, http.ErrServerClosed) {
-				log.Warn(listen.ExporterClosedMessage, "port", e.Port, "error", err, "remedy", "restart the node")
+				log.Warn(ExporterClosedMessage, "port", e.Port, "error", err, "remedy", "restart the node")
 			}
 		})
 	})

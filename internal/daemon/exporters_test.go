@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"gojn/internal/config/keystore"
-	"gojn/internal/daemon/listen"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -74,7 +73,7 @@ func TestExporter_FailureOnlyWarns(t *testing.T) {
 	} {
 		n, _ := startNode(t, "gojn.jmx.exporter", value)
 		nodetest.Dial(t, n.addr(), "ns1").Write(3, 10)
-		if len(n.log.Matching("level=WARN", listen.ExporterClosedMessage, why)) != 1 {
+		if len(n.log.Matching("level=WARN", ExporterClosedMessage, why)) != 1 {
 			t.Errorf("%s:\n%s", value, n.log.Text())
 		}
 		wantClosed(t, free)

@@ -16,6 +16,7 @@ import (
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // healthResponse holds the fields of the /health response that these tests check.
@@ -183,7 +184,7 @@ func TestHealthReportsNotWritingWhenOutOfSync(t *testing.T) {
 // TestHealthReportsFailedSegmentCreation: a journal is degraded while a new segment cannot be created.
 func TestHealthReportsFailedSegmentCreation(t *testing.T) {
 	var denied atomic.Bool
-	fsys := vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+	fsys := memfs.Inject(vfs.OS(), func(op memfs.Op) error {
 		if denied.Load() && op.Kind == "open" && strings.Contains(op.Path, "edits_inprogress") {
 			return syscall.EACCES
 		}
@@ -283,7 +284,7 @@ func TestHealthReportsUnreadableJournal(t *testing.T) {
 	before.shutdown()
 	root := filepath.Join(keys["dfs.journalnode.edits.dir"], "ns1")
 	nodetest.Must(t, os.Mkdir(filepath.Join(filepath.Dir(root), "lost+found"), 0o700)) // only root may read it, and it is not a journal
-	fsys := vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+	fsys := memfs.Inject(vfs.OS(), func(op memfs.Op) error {
 		if strings.HasPrefix(op.Path, root+"/") || strings.Contains(op.Path, "lost+found/") || op.Path == root && op.Kind == "access" {
 			return syscall.EACCES
 		}
@@ -304,7 +305,7 @@ func TestHealthReportsUnwritableEditsDir(t *testing.T) {
 	place := filepath.Join(dir, "one")
 	nodetest.Must(t, os.Mkdir(place, 0o755))
 	var mended atomic.Bool
-	fsys := vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+	fsys := memfs.Inject(vfs.OS(), func(op memfs.Op) error {
 		if op.Path == place && op.Kind == "access" && !mended.Load() {
 			return syscall.EROFS
 		}

@@ -9,6 +9,7 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A node is a JournalNode that runs in the test process.
@@ -43,19 +44,19 @@ func (n *node) addr() string { return n.rpcAddr.String() }
 
 // A diskGate simulates a hung disk by blocking the file system operations for which shouldBlock returns true.
 type diskGate struct {
-	shouldBlock func(vfs.Op) bool
-	waiting     chan vfs.Op   // receives each blocked operation
+	shouldBlock func(memfs.Op) bool
+	waiting     chan memfs.Op // receives each blocked operation
 	released    chan struct{} // closed to unblock all operations
 }
 
 func (g *diskGate) release() { close(g.released) }
 
-func newDiskGate(hold func(vfs.Op) bool) *diskGate {
-	return &diskGate{shouldBlock: hold, waiting: make(chan vfs.Op, 1000), released: make(chan struct{})}
+func newDiskGate(hold func(memfs.Op) bool) *diskGate {
+	return &diskGate{shouldBlock: hold, waiting: make(chan memfs.Op, 1000), released: make(chan struct{})}
 }
 
 func (g *diskGate) wrap(fsys vfs.FS) vfs.FS {
-	return vfs.Inject(fsys, func(op vfs.Op) error {
+	return memfs.Inject(fsys, func(op memfs.Op) error {
 		if g.shouldBlock(op) {
 			g.waiting <- op
 			<-g.released

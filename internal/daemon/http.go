@@ -11,7 +11,6 @@ import (
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/daemon/listen"
 	"gojn/servlet"
 )
 
@@ -36,12 +35,12 @@ func (o Options) listenHTTP(s *hadoopconf.JournalNode) (*httpListeners, error) {
 	p := &httpListeners{}
 	var err error
 	if s.HTTPPolicy.HTTP() {
-		if p.plain, err = listen.HTTP(s).Open(o.Listen); err != nil {
+		if p.plain, err = HTTPPort(s).Open(o.Listen); err != nil {
 			return nil, err
 		}
 	}
 	if s.HTTPPolicy.HTTPS() {
-		if p.secure, err = listen.HTTPS(s).Open(o.Listen); err != nil {
+		if p.secure, err = HTTPSPort(s).Open(o.Listen); err != nil {
 			return nil, errors.Join(err, p.close())
 		}
 	}

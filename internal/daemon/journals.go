@@ -8,38 +8,38 @@ import (
 	"time"
 
 	"gojn/internal/base/logging"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
-	"gojn/internal/monitor/eventlog"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/monitor"
+	"gojn/internal/security"
 	"gojn/jnserver"
+	"gojn/jnserver/extension/fulldisk"
 	"gojn/jnserver/journal"
-	"gojn/storage/reserve"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/syncer"
+	"gojn/storage"
 	"gojn/storage/vfs"
-	"gojn/syncer"
 )
 
 // nodeConfig builds the jnserver configuration from the Hadoop settings.
 func (o Options) nodeConfig(
-	s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *outgoing.Fetchers, log *slog.Logger, webURL string, web net.Addr,
+	s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *security.Fetchers, log *slog.Logger, webURL string, web net.Addr,
 ) jnserver.Config {
 	port := uint32(0)
 	if a, ok := web.(*net.TCPAddr); ok {
 		port = uint32(a.Port)
 	}
 	return jnserver.Config{
-		Env: journal.Env{
+		Env: jnserver.Env{
 			FS:           fsys,
 			Clock:        systemClock{},
 			Fetcher:      fetchers.Fetcher(s.ImageTransferTimeout),
 			Within:       context.WithTimeout,
-			Events:       eventlog.Listener(log),
+			Events:       monitor.LogEvents(log),
 			CurrentPerm:  s.EditsDirPerm, // if zero, the umask determines the mode
 			LockOwner:    jnserver.LockOwner(),
 			SyncedWrites: s.NoEditLogChannelFlush,
 			WatchFiles:   true,
-			Reserve:      cmp.Or(o.Reserve, reserve.DefaultSize),
+			Reserve:      cmp.Or(o.Reserve, fulldisk.DefaultReserve),
 			Padding:      o.Padding,
 		},
 		EditsDir:              s.EditsDir,
@@ -48,7 +48,7 @@ func (o Options) nodeConfig(
 		EditsCache:            CacheBytes(s.Cache),
 		HTTPURL:               webURL,
 		HTTPPort:              port,
-		Audit:                 eventlog.Audit(log),
+		Audit:                 monitor.Audit(log),
 	}
 }
 
@@ -82,7 +82,7 @@ var _ journal.PromisePeers = (*peers.Peers)(nil)
 // newPeers creates the client for the other JournalNodes. It runs before d.node is set, so the callbacks read d.node
 // only when they are called.
 func (d *Daemon) newPeers(
-	s *hadoopconf.JournalNode, process []byte, dial outgoing.Dial, log *slog.Logger,
+	s *hadoopconf.JournalNode, process []byte, dial security.Dial, log *slog.Logger,
 ) *peers.Peers {
 	return d.access.Credentials().Peers(peers.Config{
 		SharedEdits:     s.SharedEdits,
@@ -97,7 +97,7 @@ func (d *Daemon) newPeers(
 }
 
 func syncerConfig(
-	s *hadoopconf.JournalNode, node *jnserver.Node, others *peers.Peers, fetchers *outgoing.Fetchers, log *slog.Logger,
+	s *hadoopconf.JournalNode, node *jnserver.Node, others *peers.Peers, fetchers *security.Fetchers, log *slog.Logger,
 ) syncer.Config {
 	return syncer.Config{
 		Node:      node,

@@ -15,7 +15,6 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
-	"gojn/internal/security/principals"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	"gojn/storage/vfs"
@@ -123,7 +122,7 @@ func wantError(t *testing.T, what string, err error, want string) {
 // TestSecureRPC: the configuration determines which principals may make RPC calls, which user names they map to, and
 // which protection level they need.
 func TestSecureRPC(t *testing.T) {
-	here := "jn/" + strings.ToLower(principals.NameOf(t.Context(), netip.MustParseAddr("127.0.0.1")))
+	here := "jn/" + strings.ToLower(kerberos.NameOf(t.Context(), netip.MustParseAddr("127.0.0.1")))
 	r := newRealm(t, here)
 	const (
 		rules     = "hadoop.security.auth_to_local"

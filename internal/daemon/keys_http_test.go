@@ -16,7 +16,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/security"
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/servlet"
@@ -57,7 +57,7 @@ func testTransferTimeoutSetting(t *testing.T) {
 	}
 	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": hadoopconf.Forever, "-1": hadoopconf.Forever} {
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.image.transfer.timeout", value))
-		config := testOptions.nodeConfig(settings, vfs.OS(), &outgoing.Fetchers{}, logging.NewLogger(io.Discard), "", n.rpcAddr)
+		config := testOptions.nodeConfig(settings, vfs.OS(), &security.Fetchers{}, logging.NewLogger(io.Discard), "", n.rpcAddr)
 		f, ok := config.Fetcher.(*servlet.Fetcher)
 		if !ok || f.ConnectTimeout != want || f.ReadTimeout != want {
 			t.Errorf("%s: %+v", value, config.Fetcher)

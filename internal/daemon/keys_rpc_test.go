@@ -19,6 +19,7 @@ import (
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // testHandlerCountSetting checks that the handler count limits the concurrent calls on a journal, and that further
@@ -26,7 +27,7 @@ import (
 func testHandlerCountSetting(t *testing.T) {
 	for _, handlers := range []int{2, 3} {
 		const calls = 6
-		g := newDiskGate(func(op vfs.Op) bool { return op.Kind == "open" && strings.HasSuffix(op.Path, "/current/VERSION") })
+		g := newDiskGate(func(op memfs.Op) bool { return op.Kind == "open" && strings.HasSuffix(op.Path, "/current/VERSION") })
 		n := startNodeOn(t, g.wrap(vfs.OS()), nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.handler.count", strconv.Itoa(handlers)))
 		results := make(chan error, calls)
 		for range calls {

@@ -16,7 +16,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/security"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
@@ -129,7 +129,7 @@ func TestKey_EditLogTransferTimeout(t *testing.T) {
 	n.log.Await(t, nil, 1, "a segment cannot be fetched", "i/o timeout")
 	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": hadoopconf.Forever, "-1": hadoopconf.Forever} {
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.edit.log.transfer.timeout", value))
-		f, ok := syncerConfig(settings, n.node, n.peers, &outgoing.Fetchers{}, logging.NewLogger(n.log)).Fetcher.(*servlet.Fetcher)
+		f, ok := syncerConfig(settings, n.node, n.peers, &security.Fetchers{}, logging.NewLogger(n.log)).Fetcher.(*servlet.Fetcher)
 		if !ok || f.ConnectTimeout != want || f.ReadTimeout != want {
 			t.Errorf("%s: %+v", value, f)
 		}

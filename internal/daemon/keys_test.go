@@ -150,7 +150,7 @@ var keyTests = map[string]func(t *testing.T){
 	"java.security.krb5.kdc":   TestSecureRealmFromJVMProperties,
 }
 
-// These placeholders mark keys that are tested in internal/security/access and internal/monitor/selfwatch.
+// These placeholders mark keys that are tested in internal/security and internal/monitor.
 var testedInAccess, testedInSelfwatch func(*testing.T)
 
 // separatelyTestedPrefixes lists the prefixes of keys that top-level tests cover, and that therefore need no subtest

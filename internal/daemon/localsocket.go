@@ -17,8 +17,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/core/storage"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // responseOK is the response to a command that succeeded. Any other response is an error message.
@@ -161,7 +162,7 @@ func (d *Daemon) allowGap(request io.Reader, log *slog.Logger) error {
 	return nil
 }
 
-func (d *Daemon) journalByRoot(root string) (*journal.Journal, error) {
+func (d *Daemon) journalByRoot(root string) (*jnserver.Journal, error) {
 	for _, j := range d.node.Journals() {
 		if filepath.Clean(j.Snapshot().Root) == root {
 			return j, nil

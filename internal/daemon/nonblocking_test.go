@@ -11,6 +11,7 @@ import (
 
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // nonBlockingEndpoints lists HTTP endpoints that must respond without waiting for a disk or a peer.
@@ -43,7 +44,7 @@ func TestEndpointsRespondWhileDiskHangs(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			var hang sync.Map // the set of operation kinds that hang
-			g := newDiskGate(func(op vfs.Op) bool { _, hangs := hang.Load(op.Kind); return hangs })
+			g := newDiskGate(func(op memfs.Op) bool { _, hangs := hang.Load(op.Kind); return hangs })
 			n := startNodeOn(t, g.wrap(vfs.OS()), nodetest.Loopback(t.TempDir()))
 			calls := prepareDiskCalls(t, n)
 			hang.Store(kind, true)

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/cluster/peers"
 	"gojn/jnserver"
+	"gojn/jnserver/peers"
 )
 
 const (

@@ -11,6 +11,7 @@ import (
 	"gojn/internal/base/logging"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestStartsDespiteHungDisk: if one of two disks hangs during startup, the node serves the journals on the other
@@ -28,7 +29,7 @@ func TestStartsDespiteHungDisk(t *testing.T) {
 		c.Close()
 		before.shutdown()
 	}
-	g := newDiskGate(func(op vfs.Op) bool { return strings.HasPrefix(op.Path, bad) })
+	g := newDiskGate(func(op memfs.Op) bool { return strings.HasPrefix(op.Path, bad) })
 	m := nodetest.NewServiceManager(t)
 	t.Setenv("NOTIFY_SOCKET", m.Path)
 	settings, conf := configure(t, keys)
@@ -65,7 +66,7 @@ func TestNewSegmentDuringStartupVerification(t *testing.T) {
 	before := startNodeOn(t, vfs.OS(), keys)
 	epoch := writeSegments(t, before).Epoch
 	before.shutdown()
-	g := newDiskGate(func(op vfs.Op) bool { return op.Kind == "sync" && strings.HasSuffix(op.Path, "gojn.renewed") })
+	g := newDiskGate(func(op memfs.Op) bool { return op.Kind == "sync" && strings.HasSuffix(op.Path, "gojn.renewed") })
 	n := startNodeOn(t, g.wrap(vfs.OS()), keys)
 	defer g.release()
 	<-g.waiting

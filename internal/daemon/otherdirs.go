@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

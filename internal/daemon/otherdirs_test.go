@@ -16,6 +16,7 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 const editsDirKey = "dfs.journalnode.edits.dir"
@@ -39,7 +40,7 @@ func configWithDirInCoreSite(t *testing.T, more ...string) (*hadoopconf.JournalN
 // for the default edits directory.
 func memFSWithFiles(t *testing.T, names string) vfs.FS {
 	t.Helper()
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	for name := range strings.FieldsSeq(strings.ReplaceAll(names, "~", hadoopconf.DefaultEditsDir())) {
 		nodetest.Must(t, mem.MkdirAll(filepath.Dir(name), 0o755))
 		f, err := mem.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o644)
@@ -111,7 +112,7 @@ func TestCheckEditsDirs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, _ := configWithDirInCoreSite(t, c.keys...)
-			fsys := vfs.Inject(memFSWithFiles(t, c.files), func(op vfs.Op) error {
+			fsys := memfs.Inject(memFSWithFiles(t, c.files), func(op memfs.Op) error {
 				if c.broken != "" && strings.HasPrefix(op.Path, c.broken) {
 					return syscall.EACCES
 				}
@@ -137,7 +138,7 @@ func TestCheckEditsDirs_DiskHangs(t *testing.T) {
 		{"", "/tmp", "fine", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			fsys := vfs.Inject(memFSWithFiles(t, c.files), func(op vfs.Op) error {
+			fsys := memfs.Inject(memFSWithFiles(t, c.files), func(op memfs.Op) error {
 				if strings.HasPrefix(op.Path, c.hangs) {
 					<-t.Context().Done()
 				}

@@ -10,12 +10,13 @@ import (
 
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestMetricsEndpoint: /metrics reports a journal's activity, and responds while the journal's disk hangs.
 func TestMetricsEndpoint(t *testing.T) {
 	var hanging atomic.Bool
-	disk := newDiskGate(func(op vfs.Op) bool { return hanging.Load() && (op.Kind == "syncdata" || op.Kind == "statfs") })
+	disk := newDiskGate(func(op memfs.Op) bool { return hanging.Load() && (op.Kind == "syncdata" || op.Kind == "statfs") })
 	n := startNodeOn(t, disk.wrap(vfs.OS()), nodetest.Loopback(t.TempDir()))
 	c := nodetest.Dial(t, n.addr(), "ns1")
 	c.Write(3, 10)
@@ -50,7 +51,7 @@ func TestMetricsEndpoint(t *testing.T) {
 	hanging.Store(true)
 	done, began := make(chan error, 1), time.Now()
 	go func() { done <- c.Journal(1, 4, 1, 10) }()
-	for op := (vfs.Op{}); op.Kind != "syncdata"; {
+	for op := (memfs.Op{}); op.Kind != "syncdata"; {
 		op = <-disk.waiting
 	}
 	nodetest.Poll(t, "for how long the call has run", func() bool {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/security/access"
+	"gojn/internal/security"
 )
 
 // siteFilesPollInterval is how often the configuration files are checked for changes.
@@ -90,7 +90,7 @@ func (d *Daemon) reload(reason string, files *siteFiles, log *slog.Logger) (fail
 
 func (d *Daemon) reloadServerTLS(s *hadoopconf.JournalNode) error {
 	if (d.serverTLS != nil) != s.HTTPPolicy.HTTPS() {
-		return access.NeedsRestart("dfs.http.policy")
+		return security.NeedsRestart("dfs.http.policy")
 	}
 	if d.serverTLS == nil {
 		return nil

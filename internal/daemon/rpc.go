@@ -9,7 +9,7 @@ import (
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/monitor/rpcmetrics"
+	"gojn/internal/monitor"
 	"gojn/jnserver"
 )
 
@@ -20,7 +20,7 @@ const rpcStallTimeout = 2 * time.Minute
 // newRPCServer creates the RPC server. Some settings need translating, because zero selects the default in
 // hadooprpc.Config but is a literal value in Hadoop's configuration.
 func newRPCServer(
-	s *hadoopconf.JournalNode, node *jnserver.Node, metrics *rpcmetrics.Metrics, log *slog.Logger,
+	s *hadoopconf.JournalNode, node *jnserver.Node, metrics *monitor.RPCMetrics, log *slog.Logger,
 ) *hadooprpc.Server {
 	server := &hadooprpc.Server{Config: hadooprpc.Config{
 		MaxFrame:         s.RPC.MaxDataLength,
@@ -40,7 +40,7 @@ func newRPCServer(
 	}
 	server.Observer = metrics.Observer()
 	if s.RPC.LogSlow {
-		slow := rpcmetrics.NewSlowCalls(s.RPC.LogSlowThreshold, log)
+		slow := monitor.NewSlowCalls(s.RPC.LogSlowThreshold, log)
 		server.Observer.CallDone = func(c hadooprpc.CallInfo) {
 			metrics.CallDone(c)
 			if slow.CallDone(c) {
@@ -65,14 +65,14 @@ func limitOrDisabled(n int) int {
 // newRPCMetrics creates the RPC server's metrics for all methods that node serves.
 func newRPCMetrics(
 	s *hadoopconf.JournalNode, node *jnserver.Node, hostName string, began time.Time,
-) *rpcmetrics.Metrics {
-	conf := rpcmetrics.Config{Release: s.Release, HostName: hostName, Started: began}
+) *monitor.RPCMetrics {
+	conf := monitor.RPCMetricsConfig{Release: s.Release, HostName: hostName, Started: began}
 	for _, p := range node.Protocols() {
 		for name := range p.Methods {
 			conf.Methods = append(conf.Methods, name)
 		}
 	}
-	return rpcmetrics.New(conf)
+	return monitor.NewRPCMetrics(conf)
 }
 
 // rpcBeans returns the Hadoop-compatible JMX beans of the RPC server.
@@ -81,5 +81,5 @@ func (d *Daemon) rpcBeans() []jmx.Bean {
 	if a, ok := d.rpcAddr.(*net.TCPAddr); ok {
 		port = a.Port
 	}
-	return d.rpcMetrics.Beans(rpcmetrics.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}, time.Now())
+	return d.rpcMetrics.Beans(monitor.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}, time.Now())
 }

@@ -13,10 +13,8 @@ import (
 	"gojn/internal/base/dns"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/daemon/listen"
-	"gojn/internal/daemon/sdnotify"
-	"gojn/internal/security/outgoing"
-	"gojn/storage/reserve"
+	"gojn/internal/security"
+	"gojn/jnserver/extension/fulldisk"
 	"gojn/storage/vfs"
 )
 
@@ -32,11 +30,11 @@ type Options struct {
 	// CheckFileSystem logs a warning if the file system of an edits directory may lose acknowledged edits.
 	CheckFileSystem func(fsys vfs.FS, dir string, log *slog.Logger)
 	// Listen and Dial replace the network, for example in simulations. If they are nil, the host's network is used.
-	Listen listen.Network
-	Dial   outgoing.Dial
+	Listen Network
+	Dial   security.Dial
 	// Padding and Reserve set the journal.Env fields of the same names. Zero selects the production defaults.
 	Padding int
-	Reserve reserve.Size
+	Reserve fulldisk.ReserveSize
 	// GrowAhead sets journal.Env.GrowAhead. If it is nil, the value is derived from the node's position in the qjournal
 	// URI, and is random while that position is unknown.
 	GrowAhead func(jid string) float64
@@ -128,7 +126,7 @@ func retryOnDNSFailure(
 			return d, err
 		}
 		log.Error("startup is waiting for DNS", "error", err)
-		manager.send(sdnotify.Status("waiting for DNS: " + err.Error()))
+		manager.send(SystemdStatus("waiting for DNS: " + err.Error()))
 		select {
 		case <-time.After(dnsRetryInterval):
 		case <-ctx.Done():

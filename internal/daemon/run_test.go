@@ -18,6 +18,7 @@ import (
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A blockedNode is a node with one journal call that is blocked while syncing its segment.
@@ -35,7 +36,7 @@ func startBlockedNode(t *testing.T, grace, limit time.Duration) *blockedNode {
 	t.Helper()
 	dir := t.TempDir()
 	armed := make(chan struct{})
-	g := newDiskGate(func(op vfs.Op) bool {
+	g := newDiskGate(func(op memfs.Op) bool {
 		select {
 		case <-armed:
 			return op.Kind == "syncdata" && strings.Contains(op.Path, "edits_inprogress")
@@ -196,7 +197,7 @@ func TestStopAbortsDownload(t *testing.T) {
 func TestSignalDuringStart(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	for _, comesUp := range []bool{false, true} {
-		g := newDiskGate(func(op vfs.Op) bool { return op.Kind == "statfs" })
+		g := newDiskGate(func(op memfs.Op) bool { return op.Kind == "statfs" })
 		settings, conf := configure(t, nodetest.Loopback(t.TempDir()))
 		log, signals, code := nodetest.NewLog(), make(chan os.Signal, 2), make(chan int, 1)
 		begun := make(chan struct{})

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // segmentSource gives the HTTP handlers access to the journals' segments, so that packages servlet and jnserver need

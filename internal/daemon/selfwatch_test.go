@@ -13,11 +13,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // awaitProblem waits until the problems reported for the node's first journal contain all the given words. With no
@@ -40,7 +41,7 @@ func (n *node) currentDir() string { return n.node.Journals()[0].Snapshot().Root
 // TestHealthReportsFullDiskWhileIdle: running out of space or inodes degrades even an idle journal and takes it out of
 // the quorum. Freeing space restores its health without a roll, even after a call was rejected.
 func TestHealthReportsFullDiskWhileIdle(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	n := startNodeOn(t, mem, nodetest.Loopback("/data"))
 	c := writeSegments(t, n)
 	for words, space := range map[string][2]int64{"not enough free space": {1 << 20, 1000}, "no inode is free": {1 << 30, 1}} {
@@ -127,7 +128,7 @@ func TestHealthReportsDeletedFinalizedSegments(t *testing.T) {
 // is not writable. It recovers once the cause is fixed, even if a call was rejected in the meantime.
 func TestHealthReportsReadOnlyDisk(t *testing.T) {
 	var readOnly, denied atomic.Bool
-	n := startNodeOn(t, vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+	n := startNodeOn(t, memfs.Inject(vfs.OS(), func(op memfs.Op) error {
 		if readOnly.Load() && (op.Kind == "remove" || op.Kind == "rename") {
 			return syscall.EROFS
 		}
@@ -211,7 +212,7 @@ func TestHealthReportsMismatchedClusterID(t *testing.T) {
 // TestHealthRaisesNoFalseAlarms: health checks report no problems during writes, rolls, purges, failovers, upgrades,
 // and formats.
 func TestHealthRaisesNoFalseAlarms(t *testing.T) {
-	n := startNodeOn(t, vfs.NewMem(), nodetest.Loopback("/data"))
+	n := startNodeOn(t, memfs.NewMem(), nodetest.Loopback("/data"))
 	c := writeSegments(t, n)
 	ctx, cancel := context.WithCancel(t.Context())
 	var looking sync.WaitGroup

@@ -9,8 +9,8 @@ import (
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor"
 	"gojn/internal/monitor/metricsinks"
-	"gojn/internal/monitor/rpcmetrics"
 )
 
 // startSinks starts publishing metrics to the sinks in hadoop-metrics2.properties, if gojn.compat.monitoring is
@@ -34,7 +34,7 @@ func (d *Daemon) startSinks(
 		}
 		rpc := d.rpcMetrics.Reader()
 		beans := d.means.Reader(func() []jmx.Bean {
-			gauges := rpcmetrics.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}
+			gauges := monitor.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}
 			return d.beansWithRPC(process, s.HTTP, rpc(gauges, time.Now()))
 		})
 		go sink.Run(ctx, beans, conf, log)

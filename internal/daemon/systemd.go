@@ -11,8 +11,7 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/base/loglimit"
-	"gojn/internal/daemon/sdnotify"
+	"gojn/internal/base/logging"
 )
 
 const (
@@ -25,27 +24,27 @@ const (
 // A systemd sends readiness, watchdog, status, and shutdown notifications to the service manager (Type=notify). A
 // failed notification never stops the node.
 type systemd struct {
-	manager    *sdnotify.Manager // nil unless a service manager started the process
+	manager    *Systemd // nil unless a service manager started the process
 	log        *slog.Logger
-	failureLog *loglimit.Logger
+	failureLog *logging.Limited
 
 	openTimeout, interval time.Duration // openTimeout and statusInterval, except in tests
 
 	mu         sync.Mutex // held while sending, so that no message follows the shutdown notification
 	ctx        context.Context
 	cancel     context.CancelFunc // called when shutdown begins
-	lastStatus sdnotify.State     // the last status that sendStatus sent
+	lastStatus SystemdState       // the last status that sendStatus sent
 }
 
 func newSystemd(log *slog.Logger) *systemd {
-	manager, err := sdnotify.FromEnvironment()
+	manager, err := SystemdFromEnvironment()
 	if err != nil {
 		log.Warn("the environment names no usable service manager", "error", err)
 	}
 	s := &systemd{
 		manager:     manager,
 		log:         log,
-		failureLog:  loglimit.New(log, time.Hour, 1, time.Now),
+		failureLog:  logging.NewLimited(log, time.Hour, 1, time.Now),
 		openTimeout: openTimeout,
 		interval:    statusInterval,
 	}
@@ -61,7 +60,7 @@ func (s *systemd) startReporting(d *Daemon) {
 		return
 	}
 	d.systemd = s
-	s.send(sdnotify.Status("opening journals; " + d.addressSummary()))
+	s.send(SystemdStatus("opening journals; " + d.addressSummary()))
 	d.running.Go(func() {
 		timeout := time.NewTimer(s.openTimeout)
 		defer timeout.Stop()
@@ -77,7 +76,7 @@ func (s *systemd) startReporting(d *Daemon) {
 
 func (s *systemd) run(d *Daemon) {
 	// The unit's ExecStartPost follows, and may take 30 seconds. With a shorter TimeoutSec in a drop-in, systemd would kill the node.
-	readyStates := []sdnotify.State{sdnotify.ExtendTimeout(35 * time.Second), sdnotify.Ready}
+	readyStates := []SystemdState{ExtendTimeout(35 * time.Second), Ready}
 	ready := s.sendStatus(d, readyStates...)
 	status := time.NewTicker(s.interval)
 	defer status.Stop()
@@ -122,7 +121,7 @@ func (s *systemd) ping(d *Daemon, timeout time.Duration) {
 		s.log.Error("the node does not answer a call to its own RPC port: if this continues, systemd will restart the node",
 			"error", err)
 	default:
-		s.sendStatus(d, sdnotify.Alive)
+		s.sendStatus(d, Alive)
 	}
 }
 
@@ -143,8 +142,8 @@ func localAddresses(addr net.Addr) []string {
 
 // sendStatus sends states, along with the status line if that has changed. It returns false if a message was due but
 // could not be sent.
-func (s *systemd) sendStatus(d *Daemon, states ...sdnotify.State) bool {
-	status := sdnotify.Status(d.reporter.StatusLine() + "; " + d.addressSummary())
+func (s *systemd) sendStatus(d *Daemon, states ...SystemdState) bool {
+	status := SystemdStatus(d.reporter.StatusLine() + "; " + d.addressSummary())
 	if status != s.lastStatus {
 		states = append(states, status)
 	}
@@ -159,7 +158,7 @@ func (s *systemd) sendStatus(d *Daemon, states ...sdnotify.State) bool {
 }
 
 // send sends states and reports whether it succeeded. It sends nothing once shutdown has begun.
-func (s *systemd) send(states ...sdnotify.State) bool {
+func (s *systemd) send(states ...SystemdState) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ctx.Err() != nil {
@@ -184,7 +183,7 @@ func (s *systemd) notifyStopping() {
 	s.cancel()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_ = s.manager.Send(sdnotify.Stopping, sdnotify.Status("stopping"))
+	_ = s.manager.Send(Stopping, SystemdStatus("stopping"))
 }
 
 // ReportStartFailure tells the service manager about a startup error that occurred before Run was called.
@@ -192,7 +191,7 @@ func ReportStartFailure(err error) { newSystemd(slog.New(slog.DiscardHandler)).n
 
 // notifyStartFailure sets the service's status line to the startup error.
 func (s *systemd) notifyStartFailure(err error) {
-	s.send(sdnotify.Status("failed to start: " + err.Error()))
+	s.send(SystemdStatus("failed to start: " + err.Error()))
 }
 
 func (d *Daemon) addressSummary() string {

@@ -12,9 +12,9 @@ import (
 	"go.uber.org/goleak"
 
 	"gojn/internal/base/logging"
-	"gojn/internal/daemon/sdnotify"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // startWithSystemd starts a node on fsys that sends its notifications to m.
@@ -43,7 +43,7 @@ func TestNotReadyWhileOpening(t *testing.T) {
 	c.Close()
 	before.shutdown()
 
-	g := newDiskGate(func(op vfs.Op) bool { return op.Kind == "open" && strings.Contains(op.Path, "edits_inprogress") })
+	g := newDiskGate(func(op memfs.Op) bool { return op.Kind == "open" && strings.Contains(op.Path, "edits_inprogress") })
 	m := nodetest.NewServiceManager(t)
 	d, stop := startWithSystemd(t, m, g.wrap(vfs.OS()), "", dir, time.Hour)
 	<-g.waiting
@@ -71,7 +71,7 @@ func TestReadyWhileADiskHangs(t *testing.T) {
 	c.Close()
 	before.shutdown()
 
-	g := newDiskGate(func(op vfs.Op) bool { return op.Kind == "open" && strings.Contains(op.Path, "edits_inprogress") })
+	g := newDiskGate(func(op memfs.Op) bool { return op.Kind == "open" && strings.Contains(op.Path, "edits_inprogress") })
 	m := nodetest.NewServiceManager(t)
 	d, stop := startWithSystemd(t, m, g.wrap(vfs.OS()), "", dir, time.Millisecond)
 	d.opener.timeout = time.Hour
@@ -114,7 +114,7 @@ func startBlockedInOpen(t *testing.T) (m *nodetest.ServiceManager, g *diskGate, 
 	before := startNodeOn(t, vfs.OS(), nodetest.Loopback(dir))
 	nodetest.Dial(t, before.addr(), "ns1").Write(3, 10)
 	before.shutdown()
-	g = newDiskGate(func(op vfs.Op) bool { return op.Kind == "open" && strings.Contains(op.Path, "edits_inprogress") })
+	g = newDiskGate(func(op memfs.Op) bool { return op.Kind == "open" && strings.Contains(op.Path, "edits_inprogress") })
 	m = nodetest.NewServiceManager(t)
 	d, stop = startWithSystemd(t, m, g.wrap(vfs.OS()), "", dir, time.Hour)
 	<-g.waiting
@@ -153,7 +153,7 @@ func TestStopWhileOpening(t *testing.T) {
 func TestWatchdog(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	armed := make(chan struct{})
-	g := newDiskGate(func(op vfs.Op) bool {
+	g := newDiskGate(func(op memfs.Op) bool {
 		select {
 		case <-armed:
 			return op.Kind == "syncdata"
@@ -243,7 +243,7 @@ func TestNoServiceManager(t *testing.T) {
 	s.notifyStartFailure(errors.New("x"))
 	s.notifyStopping()
 	(*systemd)(nil).notifyStopping()
-	if d.systemd != nil || s.manager.Send(sdnotify.Ready) != nil {
+	if d.systemd != nil || s.manager.Send(Ready) != nil {
 		t.Error("it has a manager")
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/cluster/peers"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/peers"
 	"gojn/storage/vfs"
 )
 

@@ -12,6 +12,7 @@ import (
 	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestWebUI_ShowsJournalAndPeers: the web UI shows a journal's writer, its segments, and the progress of each node.
@@ -63,7 +64,7 @@ func TestWebUI_DoesNotBlock(t *testing.T) {
 	nodetest.Must(t, err)
 	defer func() { _ = silent.Close() }()
 	var hangs atomic.Bool
-	g := newDiskGate(func(vfs.Op) bool { return hangs.Load() })
+	g := newDiskGate(func(memfs.Op) bool { return hangs.Load() })
 	at := nodetest.FreePort(t)
 	n := startNodeOn(t, g.wrap(vfs.OS()), nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", at,
 		"dfs.namenode.shared.edits.dir", "qjournal://"+at+";"+silent.Addr().String()+"/ns1"))

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -3,18 +3,15 @@ package journal_test
 import (
 	"testing"
 
-	"gojn/internal/core/journal/coretest"
 	"gojn/jnserver/journal"
-	"gojn/storage/reserve"
+	"gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs"
 )
 
-// TestFaultsWithExtensions: the rules of the core's TestFaults also hold with a disk reserve and with formats that
-// retain a copy.
-func TestFaultsWithExtensions(t *testing.T) { coretest.FailEachOperation(t, openWithReserve) }
-
-func openWithReserve(t *testing.T, fsys vfs.FS, fetcher journal.SegmentFetcher) coretest.Journal {
-	env := newEnv(fsys, fetcher)
-	env.Reserve = reserve.Size{Promises: 64 << 10}
-	return openJournal(t, env)
+// TestFaults: a failed disk operation fails at most the call that made it. The journal's state still matches its files, whatever it
+// acknowledged survives a power cut, and it serves the next writer. The crash tests cover more faults and call sequences.
+func TestFaults(t *testing.T) {
+	journaltest.FailEachOperation(t, func(t *testing.T, fsys vfs.FS, fetcher journal.SegmentFetcher) journaltest.Journal {
+		return openJournal(t, newEnv(fsys, fetcher))
+	})
 }

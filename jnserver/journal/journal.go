@@ -1,221 +1,222 @@
-// Package journal assembles one journal of a JournalNode from the core (internal/core/journal), which implements the
-// NameNode's RPCs, and gojn's extensions (internal/extension). It only connects the two, and its tests check how they
-// work together.
 package journal
 
 import (
 	"context"
-	"io/fs"
+	"errors"
+	"io"
+	"strings"
+	"sync/atomic"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension"
-	"gojn/internal/extension/adopt"
-	"gojn/internal/extension/fetch"
-	"gojn/internal/extension/formatcopy"
-	"gojn/internal/extension/fulldisk"
-	"gojn/internal/extension/inspect"
-	"gojn/internal/extension/repair"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/longlock"
 	"gojn/jnserver/editscache"
-	"gojn/storage/reserve"
-	"gojn/storage/vfs"
-
-	core "gojn/internal/core/journal"
+	"gojn/storage"
 )
 
-// Env holds the dependencies and settings of a journal. FS, Clock, Fetcher, and LockOwner are required.
+// Clock is the only clock that a journal reads.
+type Clock interface{ Now() time.Time }
+
+// SegmentFetcher downloads a segment from a peer for acceptRecovery. Its errors carry the class of the exception that Java would throw.
+type SegmentFetcher interface {
+	// CheckURL refuses an address that Fetch could never use (java.net.MalformedURLException).
+	CheckURL(url string) error
+	// Fetch writes the whole body to dst and returns its length; a body that is not as long as announced is an error. If
+	// the node has no such segment, the error wraps fs.ErrNotExist.
+	Fetch(ctx context.Context, url string, dst io.Writer) (int64, error)
+}
+
+// Env holds a journal's dependencies. Clock and Fetcher are required.
 type Env struct {
-	FS      vfs.FS
 	Clock   Clock
 	Fetcher SegmentFetcher
-	// Peers provides access to the other nodes. If nil, no other nodes are known.
+	// Peers asks the other nodes. It is nil if none are known.
 	Peers Peers
-	// Holders queries the other nodes for their copies of a segment. If nil, repairs are disabled.
-	Holders Holders
-	// Within applies timeouts, mainly to requests to other nodes. It is normally context.WithTimeout. If nil, no
-	// timeouts apply.
+	// Within sets a timeout, as context.WithTimeout does, for example on requests to other nodes. If it is nil, no timeout is set.
 	Within func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 	Events Listener
-	// CurrentPerm is the mode that a format gives to current/ (dfs.journalnode.edits.dir.perm). If zero, only the umask
-	// applies.
-	CurrentPerm fs.FileMode
-	// LockOwner is the text written to in_use.lock, in the form pid@host.
-	LockOwner string
-	// SyncedWrites causes segments to be opened with O_DSYNC instead of being synced after each write
-	// (dfs.namenode.edits.noeditlogchannelflush).
-	SyncedWrites bool
-	// Background runs a task in a new goroutine. If nil, tasks run synchronously and no files are prepared in advance
-	// for the next segment.
+	// Background runs a task on a new goroutine. If it is nil, tasks run on the caller's goroutine, and no files are prepared for the next
+	// segment.
 	Background func(task func())
-	// Reserve is the space that each journal reserves for writes that must succeed on a full disk. The zero value
-	// reserves nothing.
-	Reserve reserve.Size
-	// Padding is the number of bytes preallocated for a new segment. If zero, it is 1 MiB, as in the Java JournalNode.
-	Padding int
-	// GrowAhead returns a fraction in [0, 1). The journal's in-progress segment is extended when its remaining padding
-	// falls below that fraction of one preallocation step. GrowAhead must not block. If nil, the fraction is 0.
-	GrowAhead func(jid string) float64
-	// FreeKept, if not nil, frees space by calling Journal.FreeKept on the other journals on this disk.
-	FreeKept func() bool
-	// WatchFiles enables the detection of files that an operator adds while the journal is open; see
-	// Journal.CheckFiles. If false, such files are used only after the journal is reopened.
-	WatchFiles bool
-	// Edits is the cache for getJournaledEdits, shared by all journals in the process. If nil, that RPC is refused.
+	// Edits is the cache for getJournaledEdits, which all journals of the process share. If it is nil, that call is refused.
 	Edits *editscache.Cache
+	// Add, if set, is called once, before the journal is loaded.
+	Add func(Access) Extensions
 }
 
-// A Journal is the edit log of one namespace on this node. It is safe for concurrent use. The methods for the
-// NameNode's RPCs come from the embedded core journal. The methods declared here delegate to the extensions, which
-// document them in full.
+// ErrClosed is the error of calls on a closed journal.
+var ErrClosed = errors.New("the journal is closed: the JournalNode is stopping")
+
+// Journal is one namespace's log on this node (Java org.apache.hadoop.hdfs.qjournal.server.Journal). Its methods may be called by many
+// goroutines at once. Methods that change the journal run one at a time, under mu. The methods of a Snapshot never wait.
 type Journal struct {
-	*coreJournal
-	dir       *storage.Dir
-	copies    *formatcopy.Copies
-	gaps      *fetch.Gaps
-	repairer  *repair.Repairer
-	watcher   *adopt.Watcher // nil without Env.WatchFiles
-	inspector *inspect.Inspector
-	scrubber  *inspect.Scrubber
+	jid   string
+	env   Env
+	add   Extensions
+	edits *editscache.Journal // nil if the cache is disabled; changed with mu held
+
+	snapshot atomic.Pointer[Snapshot]
+	closed   atomic.Bool           // set with mu held
+	noClaim  atomic.Pointer[error] // see NoClaim
+	running  running               // see Running
+	arrivals arrivals              // see AwaitChanges
+
+	mu     longlock.Mutex // guards all fields below
+	loaded bool           // the fields below were loaded from dir; false while the directory cannot be served
+	dir    *storage.Dir
+	fence  fence
+	// epochErr and committedErr are the errors of reading the epoch files and committed-txid. A call that needs the value reads the file
+	// again, and fails if the error persists, as in Java.
+	epochErr, committedErr error
+	open                   *openSegment // nil: no segment open
+	// lastOpened is the first txid of the segment that this process opened last; purge must not set it aside as stale.
+	lastOpened storage.TxID
+	// highest is the last txid that readers may see; highestIn is the first txid of the segment that holds it.
+	highest, highestIn storage.TxID
+	// passed is the first txid of an in-progress segment whose recovery this node has missed, InvalidTxID if none is known. See noteWriter.
+	passed storage.TxID
+	trust  segmentTrust
+	// keepFrom is the highest minTxIdToKeep that a writer has purged up to.
+	keepFrom  storage.TxID
+	lastWrite time.Time
+	toldVote  storage.Vote // the vote as tellVote last reported it
+
+	// These decide where a new writer may begin; see continuity.go.
+	recovered    recoveredEnd
+	electedCTime int64               // the cTime in the newEpoch of the promised epoch, 0 if unknown
+	undone       undoneUpgrade       // zero if there is none; unlike the other fields, it survives a reload
+	gapAllowed   storage.TxID        // InvalidTxID unless an operator has called AllowGap
+	discarded    []storage.Discarded // replaced, never changed in place: snapshots share it
+
+	rewrite     *storage.Rewrite // the rewrite that is running; nil if there is none
+	layout      int32            // the layout version of the last segment, 0 if unknown
+	preparedFor preparation
+	afterUnlock []func() // tasks that unlock gives to Env.Background
 }
 
-type coreJournal = core.Journal
+// openSegment is the segment that this process is writing.
+type openSegment struct {
+	first, next storage.TxID
+	layout      int32
+	w           *storage.SegmentWriter
+}
 
-// OpenJournal opens the journal in root, cleaning up after any interrupted upgrade, rollback, or recovery. If root does
-// not exist, OpenJournal returns an unformatted journal and creates nothing.
-func OpenJournal(env Env, jid, root string) (*Journal, error) {
-	o := storage.Options{
-		FS:           env.FS,
-		Root:         root,
-		CurrentPerm:  env.CurrentPerm,
-		LockOwner:    env.LockOwner,
-		Now:          env.Clock.Now,
-		SyncedWrites: env.SyncedWrites,
-		Padding:      env.Padding,
+// Open loads the journal in dir (Java Journal constructor). The journal owns dir: Close closes it, and so does Open if it fails. No segment
+// is opened for appending: after a restart an in-progress segment is never continued, and the writer has to roll.
+func Open(env Env, jid string, dir *storage.Dir) (*Journal, error) {
+	j := &Journal{jid: jid, env: env, dir: dir, edits: env.Edits.Journal()}
+	if env.Add != nil {
+		j.add = env.Add(Access{j})
 	}
-	if env.Events != nil {
-		o.Altered = func(a storage.Alteration) { env.Events(jid, FileAltered(a)) }
-	}
-	if env.GrowAhead != nil {
-		o.GrowAhead = func() float64 { return env.GrowAhead(jid) }
-	}
-	dir, err := extension.Open(o, env.Reserve, env.FreeKept)
-	if err != nil {
+	j.add.fillIn()
+	j.mu.Lock()
+	defer j.unlock()
+	if err := j.reload(); err != nil {
+		j.closed.Store(true)
+		_ = dir.Close() // the reason why the journal cannot be used is err
 		return nil, err
 	}
-	j := &Journal{dir: dir.Dir, copies: dir.Copies}
-	coreEnv := core.Env{
-		Clock:      env.Clock,
-		Fetcher:    env.Fetcher,
-		Peers:      env.Peers,
-		Within:     env.Within,
-		Events:     env.Events,
-		Background: env.Background,
-		Edits:      env.Edits,
-		Add:        func(a core.Access) core.Extensions { return j.addExtensions(a, dir, env) },
-	}
-	j.coreJournal, err = core.Open(coreEnv, jid, dir.Dir)
-	if err != nil {
-		return nil, err
-	}
+	j.add.Space.AfterCall("open", true, nil)
+	j.publish()
 	return j, nil
 }
 
-func (j *Journal) addExtensions(a core.Access, dir *extension.Dir, env Env) core.Extensions {
-	space := fulldisk.NewWatch(a, dir.Room)
-	j.gaps = fetch.NewGaps(a, dir.Downloads, dir.Copies.NamespaceAmbiguous)
-	j.repairer = repair.New(a, dir.Access, dir.Downloads, dir.Copies, env.Holders)
-	j.inspector = inspect.New(a, dir.Disk, space)
-	j.scrubber = inspect.NewScrubber(a, dir.Access)
-	extensions := core.Extensions{Space: space, Served: j.scrubber.Served}
-	extensions.ReplacedUpTo = func(ns storage.Namespace) storage.TxID {
-		return formatcopy.ReplacedUpTo(dir.Copies.Kept(), ns)
+// ID is the journal's id.
+func (j *Journal) ID() string { return j.jid }
+
+// Snapshot is the journal's published state. It never waits.
+func (j *Journal) Snapshot() *Snapshot { return j.snapshot.Load() }
+
+// Close waits for the running call, aborts the open segment and releases the directory's lock. Later calls that would change the directory
+// are refused, because another process may own it by then. A second Close does nothing.
+func (j *Journal) Close() error {
+	j.add.Intake.BeforeClose()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.closed.Store(true)
+	j.abortSegment("the node is stopping")
+	j.edits.Clear()
+	if s := *j.Snapshot(); s.outdated != nil {
+		j.show(&s) // wakes the calls that wait for a rewrite
 	}
-	if env.Holders != nil {
-		extensions.Repairs = j.repairer
-	}
-	if env.WatchFiles {
-		j.watcher = adopt.NewWatcher(a, dir.Guard)
-		extensions.Intake = j.watcher
-	}
-	return extensions
+	return j.dir.Close()
 }
 
-// SyncBase returns a token that lets BeginSync detect an intervening format or rollback. Call it before querying other
-// nodes for their segments.
-func (j *Journal) SyncBase() (SyncBase, error) { return j.gaps.SyncBase() }
-
-// PlanSync determines which of the segments that other nodes offer are missing locally.
-func (j *Journal) PlanSync(offers []SyncOffer) (SyncPlan, error) { return j.gaps.PlanSync(offers) }
-
-// BeginSync starts the download of a segment. On success, the caller must call EndSync.
-func (j *Journal) BeginSync(base SyncBase, r storage.Range) (*fetch.Download, error) {
-	return j.gaps.BeginSync(base, r)
-}
-
-// PromoteSynced moves verified downloads into current/. The peersCommitted argument is the highest committed txid that
-// other nodes reported, or InvalidTxID. A non-nil err means that the operation as a whole failed. Otherwise refused[i]
-// is the reason why downloads[i] was not installed, or nil if it was.
-func (j *Journal) PromoteSynced(downloads []*fetch.Download, peersCommitted storage.TxID) (refused []error, err error) {
-	return j.gaps.PromoteSynced(downloads, peersCommitted)
-}
-
-// EndSync closes a download, whether or not it was promoted.
-func (j *Journal) EndSync(w *fetch.Download) error { return j.gaps.EndSync(w) }
-
-// ClearSync removes edits.sync/ if no download is in progress (Java JournalNodeSyncer.stopSync).
-func (j *Journal) ClearSync() error { return j.gaps.ClearSync() }
-
-// Repair makes one attempt to repair a segment, identified by its first txid, using other nodes' copies. If fetcher is
-// nil, Env.Fetcher is used.
-func (j *Journal) Repair(ctx context.Context, first storage.TxID, fetcher SegmentFetcher) error {
-	return j.repairer.Repair(ctx, first, fetcher)
-}
-
-// Holder describes the local copy of the segment that starts at txid first, for a node that is repairing its own copy.
-func (j *Journal) Holder(first storage.TxID) quorum.Holder { return j.repairer.Holder(first) }
-
-// OpenCopy opens a segment for another node that is repairing its own copy. Unlike OpenSegment, it also serves an
-// in-progress segment that is damaged or unverified.
-func (j *Journal) OpenCopy(first storage.TxID) (*storage.SegmentReader, error) {
-	return j.repairer.OpenCopy(first)
-}
-
-// CheckFiles scans the directory for files that an operator has added or removed. It does nothing unless Env.WatchFiles
-// is set.
-func (j *Journal) CheckFiles(ctx context.Context) error {
-	if j.watcher == nil {
+// reload drops the in-memory state and loads it from the directory, as a restart would. It runs in Open, after a format or a rollback, and
+// after the directory was reopened.
+func (j *Journal) reload() error {
+	j.abortSegment("the journal directory is being reloaded")
+	j.edits.Clear()
+	j.fence = fence{serial: -1}
+	j.lastOpened = storage.InvalidTxID
+	j.highest, j.highestIn = 0, storage.InvalidTxID
+	j.trust = segmentTrust{written: make(map[storage.TxID]written)}
+	j.keepFrom, j.passed = 0, storage.InvalidTxID
+	j.lastWrite = time.Time{}
+	j.rewrite, j.layout, j.preparedFor = nil, 0, preparation{}
+	j.endTakeover()
+	j.gapAllowed = storage.InvalidTxID
+	j.loaded, j.discarded = false, nil
+	j.readFence()
+	if j.dir.State() != storage.Normal {
 		return nil
 	}
-	return j.watcher.CheckFiles(ctx)
+	if err := j.showLast(); err != nil {
+		return err
+	}
+	if err := j.recallWriter(); err != nil {
+		return err
+	}
+	if err := j.recallRecovery(); err != nil {
+		return err
+	}
+	if err := j.readDiscarded(); err != nil {
+		return err
+	}
+	j.loaded = true
+	return nil
 }
 
-// Inspect checks for problems that would cause the next write, roll, or recovery to fail. It calls answered once the
-// disk has responded to the initial probe.
-func (j *Journal) Inspect(trial Trial, answered func()) Findings {
-	return j.inspector.Inspect(trial, answered)
+// setHighest makes last, in the segment that starts at first, the highest transaction.
+func (j *Journal) setHighest(first, last storage.TxID) { j.highest, j.highestIn = last, first }
+
+// unlock releases mu, and starts the tasks that were planned while it was held. They take mu themselves.
+func (j *Journal) unlock() {
+	tasks := j.afterUnlock
+	j.afterUnlock = nil
+	j.mu.Unlock()
+	for _, task := range tasks {
+		j.background(task)
+	}
 }
 
-// CheckServed verifies the finalized segments that were served to readers since the previous call, and records any
-// damage.
-func (j *Journal) CheckServed(ctx context.Context) error { return j.scrubber.CheckServed(ctx) }
-
-// Scrub verifies a finalized segment on the disk and records any damage. It calls pace with the size of each read, and
-// stops if pace returns false.
-func (j *Journal) Scrub(seg storage.Segment, pace func(bytes int) bool) error {
-	return j.scrubber.Scrub(seg, pace)
+func (j *Journal) background(task func()) {
+	if j.env.Background == nil {
+		task()
+		return
+	}
+	j.env.Background(task)
 }
 
-// Kept lists the backup copies of the journal, oldest first. gojn keeps such a copy when a format or the undo-format
-// command replaces the journal's contents. Kept never blocks.
-func (j *Journal) Kept() []formatcopy.Record { return j.copies.Kept() }
+// within is Env.Within.
+func (j *Journal) within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	if j.env.Within == nil {
+		return context.WithCancel(ctx)
+	}
+	return j.env.Within(ctx, limit)
+}
 
-// FreeKept frees disk space by deleting a file prepared for the next segment, or a few files of a copy listed by Kept.
-// It reports whether it deleted anything.
-func (j *Journal) FreeKept() bool { return j.dir.FreePrepared() || j.copies.Free() }
+func (j *Journal) emit(e Event) {
+	if j.env.Events != nil {
+		j.env.Events(j.jid, e)
+	}
+}
 
-// TidyKept deletes expired and excess copies among those listed by Kept. The written argument indicates that edits are
-// being written to this disk, in which case TidyKept also deletes copies when space is low.
-func (j *Journal) TidyKept(ctx context.Context, written bool) ([]formatcopy.Dropped, error) {
-	return j.copies.Tidy(written, func() bool { return ctx.Err() == nil })
+// CheckJournalID is Java's QuorumJournalManager.checkJournalId, which every JournalNode entry point applies. Unlike Java it also refuses a
+// NUL byte, which no file name can hold.
+func CheckJournalID(jid string) error {
+	if jid == "" || strings.ContainsAny(jid, "/\x00") || jid[0] == '.' {
+		return javaerr.New(javaerr.IllegalArgument, "bad journal id: %s", jid)
+	}
+	return nil
 }

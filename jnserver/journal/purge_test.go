@@ -1,79 +1,77 @@
 package journal_test
 
 import (
-	"slices"
-	"strings"
-	"sync"
+	"errors"
 	"testing"
-	"time"
 
-	"gojn/internal/core/journal/coretest"
-
-	"gojn/internal/core/storage"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
-// TestPurgeIsAnsweredFirst: purgeLogs returns before the files are deleted. From then on, the purged segments are
-// neither served nor fetched again, and writes continue.
-func TestPurgeIsAnsweredFirst(t *testing.T) {
-	g := newGate()
-	mem := vfs.NewMem()
-	env := newEnv(vfs.Inject(mem, func(op vfs.Op) error {
-		if op.Kind == "remove" && strings.Contains(op.Path, "/edits_") {
-			g.Pass()
-		}
-		return nil
-	}), noFetch)
-	var background sync.WaitGroup
-	env.Background = background.Go
-	var events []journal.Purged // guarded by the journal's lock
-	env.Events = func(_ string, e journal.Event) {
-		if p, ok := e.(journal.Purged); ok {
-			events = append(events, p)
-		}
-	}
+// TestPurgeAfterClose: no purged file is removed after Close, when another process may have the directory.
+func TestPurgeAfterClose(t *testing.T) {
+	mem := memfs.NewMem()
+	env := newEnv(mem, noFetch)
+	var remove func()
+	env.Background = func(task func()) { remove = task }
 	j, w := written(t, env)
-	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	must(t, j.StartLogSegment(w.Info(), 9, layout))
-	g.Armed.Store(true)
-	late := time.AfterFunc(30*time.Second, func() {
-		t.Error("the writer waits for the file that is removed")
-		close(g.Open)
-	})
 	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
-	<-g.Arrived
-	if segments := j.Snapshot().Segments; len(segments) != 2 || segments[0].First != 4 {
-		t.Errorf("after the answer the journal shows %v", segments)
+	must(t, j.Close())
+	again := openJournal(t, newEnv(mem, noFetch))
+	remove()
+	if segments := again.Snapshot().Segments; len(segments) != 2 || !exists(t, mem, journalRoot+"/current/"+storage.FinalizedName(1, 3)) {
+		t.Errorf("the closed journal purged files of the next process, which lists %v", segments)
 	}
-	if _, err := j.OpenSegment(1, false); err == nil {
-		t.Error("a reader gets what was purged")
-	}
-	plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}}, Committed: 8}})
-	if err != nil || len(plan.Fetch) > 0 {
-		t.Errorf("it is fetched again: %+v, %v", plan, err)
-	}
-	must(t, j.Write(w.Info(), writes(9, 9, 12)))
-	must(t, j.FinalizeLogSegment(w.Info(), 9, 12))
-	must(t, j.StartLogSegment(w.Info(), 13, layout))
+}
+
+// TestPurgeForgetsDamageOnlyOfPurgedSegments: prepareRecovery of a truncated segment keeps failing until a purge removes that segment.
+func TestPurgeForgetsDamageOnlyOfPurgedSegments(t *testing.T) {
+	mem := memfs.NewMem()
+	j, _ := written(t, newEnv(mem, noFetch))
+	truncate(t, mem, inProgressPath, 8)
+	w := newWriter(t, j, 2)
+	must(t, j.PurgeLogsOlderThan(w.Info(), 1))
+	_, err := j.PrepareRecovery(w.Info(), 4)
+	wantError(t, err, javaerr.IOException, "acknowledged txid 8")
+	must(t, j.StartLogSegment(w.Info(), 9, layout)) // the segment opened last is never purged
 	must(t, j.PurgeLogsOlderThan(w.Info(), 9))
-	if !has(t, mem, journalRoot+"/current/"+storage.FinalizedName(4, 8)) {
-		t.Error("the second purge does not wait for the first one")
+	if bad := j.Snapshot().Bad; len(bad) != 0 {
+		t.Errorf("bad segments after the purge: %v", bad)
 	}
-	if late.Stop() {
-		close(g.Open)
+	if answer, err := j.PrepareRecovery(w.Info(), 4); err != nil || answer.Segment != nil {
+		t.Errorf("after its purge: %+v, %v", answer, err)
 	}
-	background.Wait()
-	must(t, j.Heartbeat(w.Info())) // so that the events are seen here
-	var deleted []string
-	for _, p := range events {
-		deleted = append(deleted, p.Result.Deleted...)
-		if len(p.Result.Failed) > 0 {
-			t.Errorf("%+v", p)
+}
+
+// TestPurgeOfAMissingSegment: prepareRecovery of a missing segment fails until a purge would have removed its file anyway.
+func TestPurgeOfAMissingSegment(t *testing.T) {
+	for file, keeps := range map[string]storage.TxID{inProgressPath: 4, finalizedPath: 8} {
+		mem := memfs.NewMem()
+		j, w := written(t, newEnv(mem, noFetch))
+		if file == finalizedPath {
+			finalizeSegment4(t, j, w)
 		}
+		must(t, errors.Join(mem.Remove(file), j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo))) // which lists the directory
+		must(t, j.PurgeLogsOlderThan(w.Info(), keeps))
+		wantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
+		must(t, errors.Join(j.PurgeLogsOlderThan(w.Info(), keeps+1), prepareError(j, w, 4)))
 	}
-	if want := []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 8)}; len(events) != 2 || !slices.Equal(slices.Sorted(slices.Values(deleted)), want) {
-		t.Errorf("events %+v", events)
-	}
-	coretest.CheckAgainstDisk(t, "", j, mem, openWithReserve)
+}
+
+// TestPurgeOfAnOldSegment: a segment whose file a purge fails to delete returns to the segment list, and a corrupt segment is no longer
+// reported once it is purged.
+func TestPurgeOfAnOldSegment(t *testing.T) {
+	f := failingOn("remove", storage.FinalizedName(1, 3))
+	j, w := written(t, newEnv(memfs.Inject(memfs.NewMem(), f.Hook), noFetch))
+	finalizeSegment4(t, j, w)
+	f.Armed = true
+	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	must(t, wantValue(len(j.Snapshot().Segments), 2, nil))
+	f.Armed = false
+	a := journal.AccessOf(j)
+	a.Hold(func() { a.MarkDamaged(1, "a wrong bit") })
+	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	must(t, wantValue(j.Snapshot().Bad, "[]", nil))
 }

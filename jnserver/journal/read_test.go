@@ -1,107 +1,100 @@
 package journal_test
 
 import (
-	"errors"
-	"fmt"
-	"strings"
+	"syscall"
 	"testing"
 
-	"gojn/internal/core/storage"
-	"gojn/internal/testing/watched"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journaltest"
-	"gojn/storage/vfs"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
-// TestWhichSegmentsAreScrubbed: a finalized segment is verified after it is served and by Scrub, unless it is already
-// known to be damaged. An in-progress segment is skipped.
-func TestWhichSegmentsAreScrubbed(t *testing.T) {
-	n := watched.New(t)
-	serve := func(firsts ...storage.TxID) {
-		for _, first := range firsts {
-			r, err := n.J.OpenCopy(first)
-			must(t, err)
-			must(t, r.File.Close())
-		}
-	}
-	want := func(files string, bad int, read func() error) {
-		t.Helper()
-		var opened []string
-		n.Hook = func(op vfs.Op) error {
-			if name, ok := strings.CutPrefix(op.Path, currentDir+"edits"); ok && op.Kind == "open" {
-				opened = append(opened, journaltest.ShortNames(name))
+// TestReadersSeeOnlyAcknowledgedEdits: /getJournal sends only the acknowledged part of an open segment, which is either durable on this
+// node or known to be committed (HDFS-17710).
+func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
+	for name, synced := range map[string]bool{"fdatasync": false, "O_DSYNC": true} {
+		t.Run(name, func(t *testing.T) {
+			var (
+				j        *journal.Journal
+				fail     string // the kind of operation that fails on the segment
+				answered storage.TxID
+				within   bool
+				looked   int
+			)
+			look := func(when string) {
+				for _, first := range []storage.TxID{4, 20} {
+					scan, err := readSegment(t, j, first)
+					if err == nil && scan.HasTxns() && scan.End > answered {
+						t.Errorf("before %s a reader sees txid %d, but only %d is acknowledged", when, scan.End, answered)
+					}
+					if err == nil && scan.HasTxns() {
+						looked++
+					}
+				}
 			}
-			return nil
-		}
-		must(t, read())
-		if n.Hook = nil; fmt.Sprint(opened) != files || len(n.J.Snapshot().Bad) != bad {
-			t.Errorf("it has read %v, want %s; bad are %v", opened, files, n.J.Snapshot().Bad)
-		}
+			fs := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+				if j == nil || within {
+					return nil
+				}
+				within = true
+				look(op.Kind)
+				within = false
+				if op.Kind == fail {
+					return syscall.EIO
+				}
+				return nil
+			})
+			env := newEnv(fs, noFetch)
+			env.SyncedWrites = synced
+			opened, w := written(t, env)
+			answered = 8
+			j = opened
+			write := func(last storage.TxID) {
+				t.Helper()
+				must(t, j.Write(w.Info(), writes(4, answered+1, last)))
+				answered = last
+				if scan, err := readSegment(t, j, 4); err != nil || scan.End != last {
+					t.Errorf("txid %d is acknowledged, but a reader sees %d, %v", last, scan.End, err)
+				}
+			}
+			write(9)
+			w.Committed = 12
+			write(12) // lagging: not synced, and visible
+			write(13)
+			fail = "writeat"
+			if err := j.Write(w.Info(), writes(4, 14, 15)); err == nil {
+				t.Fatal("a failed write was acknowledged")
+			}
+			fail = ""
+			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
+				t.Errorf("after a failed write a reader sees %d, %v", scan.End, err)
+			}
+			w = newWriter(t, j, w.Epoch+1)
+			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
+				t.Errorf("in the next epoch a reader sees %d, %v", scan.End, err)
+			}
+			must(t, j.FinalizeLogSegment(w.Info(), 4, 13))
+			// Readers of a segment that is started again get nothing of the new file.
+			must(t, j.StartLogSegment(w.Info(), 20, layout))
+			must(t, j.Write(w.Info(), writes(20, 20, 20)))
+			answered = 20
+			must(t, j.StartLogSegment(w.Info(), 20, layout))
+			answered = 13
+			must(t, j.Write(w.Info(), writes(20, 20, 20)))
+			answered = 20
+			if looked < 20 {
+				t.Errorf("only %d segments were read, too few for a meaningful test", looked)
+			}
+		})
 	}
-	check := func() error { return n.J.CheckServed(t.Context()) }
-	scrub := func() (err error) {
-		for _, seg := range n.J.Snapshot().Segments {
-			err = errors.Join(err, n.J.Scrub(seg, func(int) bool { return true }))
-		}
-		return err
-	}
-	flip(t, n.Mem, watched.FinalPath(1, 3), 20)
-	flip(t, n.Mem, watched.FinalPath(4, 6), 20)
-	n.Open(10, 12)
-	serve(1, 10)
-	n.Finalize(10, 12)
-	n.Open(13, 13)
-	want("[_1-3]", 1, check)
-	serve(1, 7)
-	want("[_7-9]", 1, check)
-	want("[_4-6 _7-9 _10-12]", 2, scrub)
 }
 
-// TestRepairedEpochFileIsReloaded: a query rereads an epoch file that was unreadable before.
-func TestRepairedEpochFileIsReloaded(t *testing.T) {
-	n := watched.New(t)
-	writeTo(t, n.Mem, currentDir+"last-promised-epoch", []byte("x"))
-	n.Restart()
-	if _, err := n.J.LastPromisedEpoch(); err == nil || n.J.Holder(7).Origin != nil {
-		t.Fatalf("the epochs are not known: %v, %+v", err, n.J.Holder(7).Origin)
-	}
-	writeTo(t, n.Mem, currentDir+"last-promised-epoch", []byte("5\n"))
-	if epoch, err := n.J.LastPromisedEpoch(); err != nil || epoch != 5 {
-		t.Errorf("%d, %v", epoch, err)
-	}
-}
-
-// TestPurgeKeepsKnownDamage: a damaged segment that survives a purge is still marked as damaged.
-func TestPurgeKeepsKnownDamage(t *testing.T) {
-	n := watched.New(t)
-	flip(t, n.Mem, watched.FinalPath(4, 6), 20)
-	must(t, n.J.Scrub(n.J.Snapshot().Segments[1], func(int) bool { return true }))
-	must(t, n.J.PurgeLogsOlderThan(n.W.Info(), 5))
-	wantBad(t, n.J, watched.FinalPath(4, 6), journal.Damaged)
-}
-
-// TestServedIsBounded: the set of served segments stays bounded if CheckServed is not called.
-func TestServedIsBounded(t *testing.T) {
-	const most = 4096
-	n := watched.New(t)
-	must(t, n.J.Close())
-	for first := storage.TxID(10); first <= 10+most; first++ {
-		n.Put(first, first)
-	}
-	n.Restart()
-	for first := storage.TxID(10); first <= 10+most; first++ {
-		r, err := n.J.OpenSegment(first, false)
-		must(t, err)
-		must(t, r.File.Close())
-	}
-	remembered := 0
-	n.Hook = func(op vfs.Op) error {
-		if op.Kind == "open" && strings.HasPrefix(op.Path, currentDir+"edits") {
-			remembered++
-		}
-		return nil
-	}
-	if must(t, n.J.CheckServed(t.Context())); remembered != most {
-		t.Errorf("%d are remembered", remembered)
-	}
+// TestClosedJournalReadsNoEpoch: an unreadable epoch is not read again after Close, when another process may have the directory.
+func TestClosedJournalReadsNoEpoch(t *testing.T) {
+	mem := diskAfterAccept(t)
+	writeTo(t, mem, currentDir+storage.PromisedName, []byte("bad"))
+	j := openJournal(t, newEnv(mem, noFetch))
+	must(t, j.Close())
+	_, err := j.LastPromisedEpoch()
+	wantCause(t, err, journal.ErrClosed)
 }

@@ -12,8 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"gojn/jnserver/journaltest"
+	"gojn/jnserver/jnservertest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A node's state consists of its files, the files that would survive a power cut, and all memory reachable from its
@@ -77,7 +78,7 @@ func (p *stateEncoder) flag(is bool) bool {
 	return is
 }
 
-func (p *stateEncoder) disk(mem *vfs.Mem, dir string) {
+func (p *stateEncoder) disk(mem *memfs.Mem, dir string) {
 	entries, _ := mem.ReadDir(dir) // a directory that is missing is empty
 	for _, e := range entries {
 		name := dir + "/" + e.Name()
@@ -94,8 +95,8 @@ func (p *stateEncoder) disk(mem *vfs.Mem, dir string) {
 }
 
 func (p *stateEncoder) node(n *node) {
-	p.disk(n.mem, journaltest.Root)
-	p.disk(n.mem.CrashClone(nil), journaltest.Root)
+	p.disk(n.mem, jnservertest.Root)
+	p.disk(n.mem.CrashClone(nil), jnservertest.Root)
 	p.seen = map[pointer]int{}
 	j := reflect.ValueOf(n.journal)
 	p.value(j)

@@ -14,19 +14,20 @@ import (
 	"syscall"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	fetching "gojn/internal/extension/fetch"
+	"gojn/jnserver"
 	"gojn/jnserver/editscache"
+	fetching "gojn/jnserver/extension/fetch"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journaltest"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 	"gojn/storage/editlog"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 const (
 	jid        = "ns1"
-	currentDir = journaltest.Root + "/current/"
+	currentDir = jnservertest.Root + "/current/"
 )
 
 // A txid is a storage.TxID narrowed to one byte to keep states small.
@@ -147,9 +148,9 @@ type settings struct {
 // node is a running journal.
 type node struct {
 	settings
-	mem     *vfs.Mem
-	journal *journal.Journal
-	clock   *journaltest.Clock
+	mem     *memfs.Mem
+	journal *jnserver.Journal
+	clock   *jnservertest.Clock
 	// failsToSync makes data syncs fail and lose the unsynced data, although reads still return that data.
 	failsToSync bool
 	// calls is the stack of calls that are waiting for replies. Only the top call can be resumed.
@@ -171,31 +172,31 @@ type call struct {
 
 // blankDisk returns the disk of a freshly formatted node or, if wiped is set, of a node that lost its disk and had only
 // its VERSION file restored.
-func blankDisk(wiped bool) *vfs.Mem {
-	n := boot(settings{}, vfs.NewMem())
-	must(n.journal.Format(journaltest.FormatRequest()))
+func blankDisk(wiped bool) *memfs.Mem {
+	n := boot(settings{}, memfs.NewMem())
+	must(n.journal.Format(jnservertest.FormatRequest()))
 	if wiped {
 		must(n.mem.Remove(currentDir + "last-promised-epoch"))
 	}
-	return journaltest.Everything(n.mem)
+	return jnservertest.Everything(n.mem)
 }
 
 // boot starts a node on a copy of a disk.
-func boot(s settings, disk *vfs.Mem) *node {
+func boot(s settings, disk *memfs.Mem) *node {
 	n := &node{settings: s, mem: disk.CrashClone(nil)}
-	env := journaltest.NewEnv(vfs.Inject(n.mem, func(op vfs.Op) error {
+	env := jnservertest.NewEnv(memfs.Inject(n.mem, func(op memfs.Op) error {
 		if n.failsToSync && op.Kind == "syncdata" {
-			return &vfs.Lost{Err: syscall.EIO}
+			return &memfs.Lost{Err: syscall.EIO}
 		}
 		return nil
-	}), journaltest.FetchFunc(n.fetch))
+	}), jnservertest.FetchFunc(n.fetch))
 	env.Holders, env.Peers, env.Padding, env.WatchFiles = n, n, 1, s.watch
-	n.clock = env.Clock.(*journaltest.Clock)
+	n.clock = env.Clock.(*jnservertest.Clock)
 	if n.mem.SetClock(env.Clock.Now); s.cache {
 		env.Edits = editscache.New(1 << 14)
 	}
 	var err error
-	n.journal, err = journal.OpenJournal(env, jid, journaltest.Root)
+	n.journal, err = jnserver.OpenJournal(env, jid, jnservertest.Root)
 	must(err)
 	return n
 }
@@ -242,7 +243,7 @@ func (n *node) run(in input) (out outcome) {
 	switch in.kind {
 	case newEpoch:
 		var has bool
-		if segment, has, err = j.NewEpoch(journaltest.Info, r.Epoch, ""); has {
+		if segment, has, err = j.NewEpoch(jnservertest.Info, r.Epoch, ""); has {
 			out.segment = txid(segment)
 		}
 	case prepare:
@@ -259,7 +260,7 @@ func (n *node) run(in input) (out outcome) {
 	case finalize:
 		err = j.FinalizeLogSegment(r, segment, in.to.id())
 	case start:
-		err = j.StartLogSegment(r, segment, journaltest.Layout)
+		err = j.StartLogSegment(r, segment, jnservertest.Layout)
 	case firstBatch, secondBatch:
 		b := journal.Batch{Segment: segment, First: in.from.id(), Count: int64(in.to - in.from + 1)}
 		for i := int(in.from - in.segment); i <= int(in.to-in.segment); i++ {
@@ -321,7 +322,7 @@ func (n *node) corrupt(in input) {
 // addFile simulates an operator who copies in the last segment file of a dead NameNode. The file is finalized but lacks
 // the last batch. A running node then scans its directory.
 func (n *node) addFile(in input) {
-	data := editlog.AppendHeader(nil, journaltest.Layout)
+	data := editlog.AppendHeader(nil, jnservertest.Layout)
 	for i := range int(in.to) {
 		data = append(data, written(formerEpoch, i).frame(1, i)...)
 	}
@@ -344,7 +345,7 @@ func (n *node) hasSetAsideFile() bool {
 }
 
 // files decodes the journal's segments as they are stored on mem. ok is false if a segment contains unexpected bytes.
-func (n *node) files(mem *vfs.Mem) (files []file, ok bool) {
+func (n *node) files(mem *memfs.Mem) (files []file, ok bool) {
 	entries, err := mem.ReadDir(currentDir)
 	must(err)
 	for _, e := range entries {
@@ -352,7 +353,7 @@ func (n *node) files(mem *vfs.Mem) (files []file, ok bool) {
 		if !is || !slices.Contains(n.journal.Snapshot().Segments, s) {
 			continue
 		}
-		record, _, _ := storage.ViewOf(mem, journaltest.Root).ReadAccepted(s.First) // zero until the accepted copy is renamed
+		record, _, _ := storage.ViewOf(mem, jnservertest.Root).ReadAccepted(s.First) // zero until the accepted copy is renamed
 		f := file{name: s.Name, first: txid(s.First), acceptedIn: uint8(record.AcceptedIn), acceptedEnd: txid(record.End)}
 		if !s.InProgress {
 			f.last = txid(s.Last)
@@ -375,7 +376,7 @@ func find(files []file, first txid) file {
 	return file{}
 }
 
-func readFile(mem *vfs.Mem, name string) []byte {
+func readFile(mem *memfs.Mem, name string) []byte {
 	f, err := mem.OpenFile(name, os.O_RDONLY, 0)
 	must(err)
 	defer f.Close()

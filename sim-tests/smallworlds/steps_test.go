@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A state is a distinct state of a single node, together with its cached transitions.
@@ -13,7 +13,7 @@ type state struct {
 	id          uint32
 	fingerprint [sha256.Size]byte
 	// To recreate the state, boot a node on disk or, if disk is nil, apply input to parent.
-	disk   *vfs.Mem
+	disk   *memfs.Mem
 	parent *state
 	input  input
 	// waiting holds one hash for each suspended call. The hash covers all states and inputs that the call has seen, and
@@ -85,7 +85,7 @@ func (s *state) retire() {
 }
 
 // started returns the state of a node that has just booted on disk.
-func (m *machine) started(disk *vfs.Mem) *state {
+func (m *machine) started(disk *memfs.Mem) *state {
 	return m.stateOf(boot(m.settings, disk), &state{disk: disk})
 }
 

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"testing"
 
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestBestEffortLong: a new file is synced before it is renamed into place, and each later update is a single unsynced
@@ -50,7 +50,7 @@ func TestBestEffortLongNeverReadsHigh(t *testing.T) {
 			checkPartialWrite(t, missing, before, after, torn)
 		}
 	}
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	f := BestEffortLong{Path: "/committed-txid", Missing: missing, FS: mem}
 	for _, value := range []int64{0x00ff, after} { // the first value creates the file
 		if err := f.Set(value); err != nil {
@@ -72,11 +72,11 @@ func TestBestEffortLongNeverReadsHigh(t *testing.T) {
 // checkPartialWrite makes an update fail once torn bytes have been written. It checks that the file then reads as the
 // old value or as missing, and that a retry succeeds.
 func checkPartialWrite(t *testing.T, missing, before, after int64, torn int) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	failing := false
-	f := BestEffortLong{Path: "/committed-txid", Missing: missing, FS: vfs.Inject(mem, func(op vfs.Op) error {
+	f := BestEffortLong{Path: "/committed-txid", Missing: missing, FS: memfs.Inject(mem, func(op memfs.Op) error {
 		if failing && op.Kind == "writeat" {
-			return &vfs.Torn{Bytes: torn, Err: errors.New("input/output error")}
+			return &memfs.Torn{Bytes: torn, Err: errors.New("input/output error")}
 		}
 		return nil
 	})}

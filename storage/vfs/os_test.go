@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 const childLockFileEnv = "GOJN_VFS_TEST_LOCK"
@@ -154,7 +155,7 @@ func TestFileOS(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a")
 	for name, fsys := range map[string]vfs.FS{
 		"OS":     vfs.OS(),
-		"Inject": vfs.Inject(vfs.OS(), func(vfs.Op) error { return nil }),
+		"Inject": memfs.Inject(vfs.OS(), func(memfs.Op) error { return nil }),
 	} {
 		f, err := fsys.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
 		if err != nil {

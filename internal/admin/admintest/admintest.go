@@ -6,8 +6,8 @@ import (
 	"net/netip"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // Working returns a quorum of the nodes jn1:8485 and so on, which all have txids 1 to 15 of the writer of epoch 2.

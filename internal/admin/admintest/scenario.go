@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // A Scenario is the state of one or more journals.

@@ -27,18 +27,17 @@ import (
 	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
-	"gojn/internal/security/access"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/security"
 	"gojn/internal/security/ssl"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
@@ -53,7 +52,7 @@ type Request struct {
 	// Note records who made the request, when and why.
 	Note       string
 	AcceptLoss bool
-	Dial       outgoing.Dial // if nil, the default dialer is used
+	Dial       security.Dial // if nil, the default dialer is used
 	// Cluster has the journal as its only one. It is nil if the site files do not list that journal.
 	Cluster *admin.Cluster
 }
@@ -98,7 +97,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	if err := owner.RemoveForeignLock(r.FS, r.Root); err != nil && !errors.Is(err, vfs.ErrLocked) {
 		return "", err
 	}
-	j, err := journal.OpenJournal(journal.Env{FS: r.FS, Clock: admin.Clock{}, LockOwner: jnserver.LockOwner()}, jid, r.Root)
+	j, err := jnserver.OpenJournal(jnserver.Env{FS: r.FS, Clock: admin.Clock{}, LockOwner: jnserver.LockOwner()}, jid, r.Root)
 	if err == nil {
 		defer func() { err = errors.Join(err, j.Close()) }()
 		allow = j.AllowVote
@@ -241,12 +240,12 @@ func lossWarning(refusal error, atRisk []string) string {
 // checkSafeToVote queries the other nodes to determine whether the local node can vote without the risk that a NameNode
 // becomes active without some acknowledged edits. If not, the error explains why and what to do instead, and atRisk
 // lists the nodes that may hold such edits but that a NameNode would no longer need.
-func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) (voters quorum.Others, atRisk []string, err error) {
+func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial security.Dial) (voters quorum.Others, atRisk []string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	address := s.RPC.Address
 	noLog := slog.New(slog.DiscardHandler)
-	credentials, err := access.Credentials(s)
+	credentials, err := security.LoadCredentials(s)
 	if err != nil {
 		return voters, nil, err
 	}
@@ -264,7 +263,7 @@ func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) 
 		if err != nil {
 			return 0, err
 		}
-		client := nodeclient.Client{URL: base, Identify: credentials.AddTicket, Dial: dial}
+		client := servlet.Client{URL: base, Identify: credentials.AddTicket, Dial: dial}
 		if u.Scheme == "https" {
 			if client.TLS, err = clientTLS.Config(ctx, u.Hostname()); err != nil {
 				return 0, err

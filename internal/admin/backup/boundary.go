@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin/editops"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // describeBoundary sets p.LastKept and p.FirstDropped, and warns if a restore to an earlier point ends with a delete.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A catalog holds the metadata of all readable entries in a journal's backup.

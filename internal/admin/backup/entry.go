@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 const (

@@ -16,11 +16,12 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 func noProgress(int, int) {}
@@ -49,7 +50,7 @@ func encodeSegment(first storage.TxID, operations string) []byte {
 type fixture struct {
 	*testing.T
 	*Target
-	mem     *vfs.Mem
+	mem     *memfs.Mem
 	cluster *admin.Cluster
 
 	mu        sync.Mutex // held by the test, except while it saves or plans a restore
@@ -104,7 +105,7 @@ func openCluster(t *testing.T, keys ...string) *admin.Cluster {
 func memTarget(fs vfs.FS) *Target { return NewTargetInFS(fs, "/saved") }
 
 func newFixture(t *testing.T) *fixture {
-	w := &fixture{T: t, mem: vfs.NewMem()}
+	w := &fixture{T: t, mem: memfs.NewMem()}
 	w.Target = memTarget(w.mem)
 	serve := func(h http.Handler) string {
 		s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {

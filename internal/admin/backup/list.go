@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A Listing describes what can be restored from a journal's backup, assuming that its files are intact.

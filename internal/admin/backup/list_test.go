@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"gojn/internal/testing/nodetest"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 func TestList(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	appendEntries(t, memTarget(mem), "1-3@0 0@0 4-6@1 7-9@2 6@2 3@2 13-15@3 14@4")
-	l, err := memTarget(vfs.Inject(mem, func(op vfs.Op) error {
+	l, err := memTarget(memfs.Inject(mem, func(op memfs.Op) error {
 		if strings.HasSuffix(op.Path, ".zst") && op.Kind != "stat" {
 			t.Errorf("it reads data: %v", op)
 		}

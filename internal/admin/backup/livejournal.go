@@ -9,7 +9,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A JournalUse specifies what happens to the journal on the JournalNodes when the operator runs a restore's steps.

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 )
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 )
 
 // TestFirstSaveCopiesOlderImages: a first backup saves the older images in a NameNode's directory if they are intact,

@@ -14,9 +14,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/base/httperr"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/servlet"
+	"gojn/storage"
 )
 
 // A nameNode holds a NameNode's addresses and the state that it has reported over HTTP.
@@ -57,7 +57,7 @@ func configuredNameNodes(ctx context.Context, c *admin.Cluster, j peers.Journal)
 // An httpResponse is an HTTP response without its body.
 type httpResponse struct {
 	status  int
-	message httperr.Text // text of an error response
+	message servlet.ErrorText // text of an error response
 	header  http.Header
 }
 
@@ -76,7 +76,7 @@ func httpGet(ctx context.Context, c *admin.Cluster, timeout time.Duration, base,
 	// Read enough to consume a small segment and its padding, because a Java server logs every client that disconnects
 	// early.
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 2<<20))
-	return httpResponse{resp.StatusCode, httperr.FromResponse(resp, body), resp.Header}, err
+	return httpResponse{resp.StatusCode, servlet.ResponseError(resp, body), resp.Header}, err
 }
 
 func (n *nameNode) jmxAttribute(ctx context.Context, name string) (value string, err error) {

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )

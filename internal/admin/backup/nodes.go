@@ -10,9 +10,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // segmentAt returns the name of the segment on node n that starts at txid first, or "" if there is none.

@@ -12,7 +12,7 @@ import (
 
 	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/admin/editops"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A Point specifies the state to restore: a txid, a time, or the latest transaction.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 )
 
 func TestRestorePoints(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // pollCluster queries the NameNodes and the JournalNodes concurrently, and returns the time at which the JournalNodes

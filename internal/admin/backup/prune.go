@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A startRecord records where a chain begins. Before Prune removes any entries, it stores the new start alongside them:

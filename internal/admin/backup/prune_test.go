@@ -13,9 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 const day = 24 * time.Hour
@@ -108,7 +109,7 @@ func TestPrune(t *testing.T) {
 		{"the clock was ahead", "1-3@0 0@0 4-6@900/1 6@900 7-9@2 9@2 10-12@40", 40, "", "[9-12] []"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			target := appendEntries(t, memTarget(vfs.NewMem()), c.entries)
+			target := appendEntries(t, memTarget(memfs.NewMem()), c.entries)
 			if c.lost != "" {
 				nodetest.Must(t, target.store.RemoveAll("/saved/ns1/"+c.lost))
 			}
@@ -130,13 +131,13 @@ func TestPrune(t *testing.T) {
 // TestPruneSurvivesFaults: after a kill, a power failure or an error at any file operation, the backup is still valid
 // and the next Prune finishes the work.
 func TestPruneSurvivesFaults(t *testing.T) {
-	whole := vfs.NewMem()
+	whole := memfs.NewMem()
 	_, err := prune(t, appendEntries(t, memTarget(whole), threeImages+" 16-18@50"), 40)
 	nodetest.Must(t, err)
 	for at := 1; ; at++ {
 		mem, count := whole.CrashClone(nil), 0
-		disks := []*vfs.Mem{mem}
-		_, _ = prune(t, memTarget(vfs.Inject(mem, func(vfs.Op) error {
+		disks := []*memfs.Mem{mem}
+		_, _ = prune(t, memTarget(memfs.Inject(mem, func(memfs.Op) error {
 			if count++; count == at {
 				keep := false
 				disks = append(disks, mem.CrashClone(nil), mem.CrashReordered(func() bool { keep = !keep; return keep }),
@@ -169,14 +170,14 @@ func TestMissingFirstEntries(t *testing.T) {
 	for _, c := range []struct{ lost, want string }{
 		{"0000000003", "entries 3-3 are missing"}, {startRecord{3, 6}.name(), "entries 1-2 are missing"}, {startRecord{3, 6}.name() + "/hash", "entry 3: start-"},
 	} {
-		target := appendEntries(t, memTarget(vfs.NewMem()), threeImages)
+		target := appendEntries(t, memTarget(memfs.NewMem()), threeImages)
 		_, err := prune(t, target, 40)
 		nodetest.Must(t, errors.Join(err, target.store.RemoveAll("/saved/ns1/"+c.lost)))
 		if got := fmt.Sprint(verify(t, target).Problems); !strings.Contains(got, c.want) {
 			t.Errorf("without %s: %s", c.lost, got)
 		}
 	}
-	target := appendEntries(t, memTarget(vfs.NewMem()), threeImages)
+	target := appendEntries(t, memTarget(memfs.NewMem()), threeImages)
 	nodetest.Must(t, createDirWithParents(target.store, "/saved/ns1/"+startRecord{3, 6}.name(), func(tmp string) error { return writeText(target.store, tmp, startFile, "other\n") }))
 	_, err := prune(t, target, 40)
 	if names, _ := target.store.List("/saved/ns1"); err == nil || names[0] != "0000000001" || len(verify(t, target).Problems) == 0 {
@@ -187,7 +188,7 @@ func TestMissingFirstEntries(t *testing.T) {
 // TestConcurrentPrune: Verify, List and Prune report no corruption if another process prunes concurrently, and reading
 // a removed entry returns errPruned.
 func TestConcurrentPrune(t *testing.T) {
-	whole := vfs.NewMem()
+	whole := memfs.NewMem()
 	appendEntries(t, memTarget(whole), threeImages+" 16-18@50")
 	for name, do := range map[string]func(*Target) error{
 		"verify": func(target *Target) error { return problemsError(verify(t, target).Problems) },
@@ -203,7 +204,7 @@ func TestConcurrentPrune(t *testing.T) {
 		for at, count := 1, 1; at <= count; at++ {
 			mem := whole.CrashClone(nil)
 			count = 0
-			if err := do(memTarget(vfs.Inject(mem, func(vfs.Op) error {
+			if err := do(memTarget(memfs.Inject(mem, func(memfs.Op) error {
 				if count++; count == at {
 					_, err := prune(t, memTarget(mem), 50)
 					nodetest.Must(t, err)
@@ -271,7 +272,7 @@ func TestBackupFromEarlierVersion(t *testing.T) {
 // TestPruneWithoutNewStartRecord: Prune fails if it cannot write the start record, and writes none if there is nothing
 // to remove.
 func TestPruneWithoutNewStartRecord(t *testing.T) {
-	mem := vfs.NewMem()
+	mem := memfs.NewMem()
 	target := appendEntries(t, memTarget(mem), threeImages)
 	if p, err := prune(t, failingTarget(mem, "rename"), 40); !errors.Is(err, syscall.EIO) || p.Entries != 0 {
 		t.Errorf("%+v, %v", p, err)
@@ -294,7 +295,7 @@ func TestRetryIfPrunedGivesUp(t *testing.T) {
 	}); !errors.Is(err, errPruned) {
 		t.Errorf("%d tries: %v", tries, err)
 	}
-	target := appendEntries(t, memTarget(vfs.NewMem()), threeImages)
+	target := appendEntries(t, memTarget(memfs.NewMem()), threeImages)
 	c := mustOpenChain(t, target)
 	_, err := prune(t, target, 40)
 	nodetest.Must(t, err)

@@ -15,7 +15,7 @@ import (
 
 	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"

@@ -12,7 +12,7 @@ import (
 
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/smallfile"
-	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 func TestWriteIsAtomic(t *testing.T) {
@@ -26,7 +26,7 @@ func TestWriteIsAtomic(t *testing.T) {
 		image + ".md5":             fmt.Sprintf("%x *%s\n", md5.Sum([]byte("image 7")), image),
 		txids(8, 8).Segment().Name: string(encodeSegment(8, "3")),
 	}
-	wantWhole := func(disk *vfs.Mem) {
+	wantWhole := func(disk *memfs.Mem) {
 		got := make(map[string]string)
 		files, _ := disk.ReadDir(p.Dir + "/current")
 		for _, f := range files {
@@ -37,8 +37,8 @@ func TestWriteIsAtomic(t *testing.T) {
 			t.Fatal(diff)
 		}
 	}
-	mem := vfs.NewMem()
-	nodetest.Must(t, p.write(t.Context(), localStore{vfs.Inject(mem, func(vfs.Op) error {
+	mem := memfs.NewMem()
+	nodetest.Must(t, p.write(t.Context(), localStore{memfs.Inject(mem, func(memfs.Op) error {
 		if _, err := mem.Stat(p.Dir); err == nil {
 			wantWhole(mem)
 		}

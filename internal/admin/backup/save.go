@@ -11,8 +11,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // A Source describes a live journal and how to query it.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // An imageSource describes one copy of an fsimage, on a NameNode or in a local directory.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // saveSegments appends the new finalized segments to the backup, and reports whether the cluster is known to share the

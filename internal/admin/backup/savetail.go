@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // An inProgressSegment holds the part of the in-progress segment that has been read so far, in a temporary file.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/owner"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // Edits gives other commands read access to the segments in a journal's backup. The Target must stay open while it is

@@ -15,7 +15,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // isTail reports whether e is a tail, the saved prefix of an in-progress segment.

@@ -10,9 +10,9 @@ import (
 	"strconv"
 
 	"gojn/internal/admin"
-	"gojn/internal/base/httperr"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/servlet"
+	"gojn/storage"
 )
 
 var storageInfoPattern = regexp.MustCompile(`has storage info (-\d+):(-?\d+):(\d+):(.*?) but the secondary`)
@@ -35,7 +35,7 @@ func (s *saver) discoverVersion(ctx context.Context, n *nameNode) error {
 	// Prefer the cluster ID from JMX. The error message garbles non-ASCII characters, and with Jetty 6 the garbling
 	// cannot be detected.
 	clusterID, _ := n.jmxAttribute(ctx, "ClusterId")
-	if clusterID == "" && httperr.MayBeGarbled(m[4]) {
+	if clusterID == "" && servlet.MayBeGarbled(m[4]) {
 		return fmt.Errorf("%s/jmx has no ClusterId, and the cluster ID %q from /imagetransfer may have lost non-ASCII characters",
 			n.url, m[4])
 	}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 )
 
 // TestDiscoverVersionWithoutErrorText: the VERSION fields of a NameNode and a JournalNode are discovered even if their

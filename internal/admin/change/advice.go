@@ -9,7 +9,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin/remedy"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // Advice is what the operator should do next. Unless it is Done, the operator follows it and asks again.

@@ -9,8 +9,8 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 )
 
 // A Change replaces one list of JournalNodes with another.

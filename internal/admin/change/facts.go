@@ -6,7 +6,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // A List tells which list of nodes a daemon runs with, or the site files have.

@@ -9,7 +9,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // secondPort is a node on the host of jn3.

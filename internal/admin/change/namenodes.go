@@ -11,7 +11,7 @@ import (
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/remedy"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/quorum"
+	"gojn/jnserver/quorum"
 )
 
 // This file has the stages for the NameNodes and their ZKFCs.

@@ -6,9 +6,9 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // This file has the stages for the nodes that are added. They come before the NameNodes' site files change, so that no restart can bring a

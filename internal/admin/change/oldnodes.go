@@ -5,10 +5,10 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // This file has the stages for the nodes of the old list, and the one that changes the site files.

@@ -9,7 +9,7 @@ import (
 
 	"gojn/internal/admin/fsck"
 	"gojn/internal/base/compat"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 	"gojn/internal/daemon"
 )
 
@@ -46,7 +46,7 @@ func (c *checker) compareCache(s *subject, r *runningNode) {
 // cacheBytes returns the capacity of each JournaledEditsCache of the Java JournalNode, and whether it could be
 // determined.
 func (r *runningNode) cacheBytes() (bytes int64, known bool) {
-	if bytes, err := value.ParseLong(r.config.keys[cacheSizeKeyPrefix+"bytes"].Text); err == nil {
+	if bytes, err := conffile.ParseLong(r.config.keys[cacheSizeKeyPrefix+"bytes"].Text); err == nil {
 		return bytes, true
 	}
 	if r.httpInfo == nil {

@@ -11,16 +11,15 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/admin/javanode"
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
+	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
-	"gojn/internal/security/access"
+	"gojn/internal/security"
 	"gojn/internal/security/ldapgroups"
-	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
+	"gojn/jnserver/peers"
+	"gojn/servlet"
 	"gojn/storage/vfs"
 )
 
@@ -126,11 +125,11 @@ type checker struct {
 	conf     *hadoopconf.Configuration
 	settings *hadoopconf.JournalNode
 	fsys     vfs.FS
-	proc     javanode.Proc
+	proc     admin.Proc
 
 	// These fields are set once the node's credentials have been loaded.
 	tls           *ssl.NodeClient
-	credentials   *outgoing.Credentials
+	credentials   *security.Credentials
 	nodeToReplace func() *runningNode // calls findRunningNode once and caches the result
 
 	mu       sync.Mutex
@@ -166,7 +165,7 @@ func (c *checker) startSubject(s *subject, check func(*subject)) {
 // times out is reported as failed, and its goroutine is left running.
 func Run(ctx context.Context, o daemon.Options) []Finding { return runWithProc(ctx, o, "/proc") }
 
-func runWithProc(ctx context.Context, o daemon.Options, proc javanode.Proc) []Finding {
+func runWithProc(ctx context.Context, o daemon.Options, proc admin.Proc) []Finding {
 	c := &checker{Options: o, proc: proc}
 	networkCtx, cancel := context.WithTimeoutCause(ctx, networkTimeout, fmt.Errorf("no answer within %v", networkTimeout))
 	defer cancel()
@@ -273,7 +272,7 @@ func (c *checker) checkConfiguration(ctx context.Context, s *subject) {
 // checkAccess loads the node's ACLs and credentials, and then starts the checks that need the credentials.
 func (c *checker) checkAccess(ctx context.Context, s *subject) {
 	settings := *c.settings // copied because access.New adds the Kerberos realm
-	rules, err := access.New(&settings, s.logger())
+	rules, err := security.NewRules(&settings, s.logger())
 	if err != nil {
 		s.addf(Failed, "%v", err)
 		s.addf(Warning, "the Java JournalNode, addresses, tickets, certificates, "+
@@ -301,15 +300,15 @@ func (c *checker) checkAccess(ctx context.Context, s *subject) {
 	c.start("kerberos", func(s *subject) { checkTickets(ctx, s, rules, others) })
 	c.start("certificates", func(s *subject) { c.checkCertificates(ctx, s, others) })
 	c.start("peers", func(s *subject) {
-		fetchers := outgoing.NewFetchers(&settings, c.tls, c.credentials, nil, s.logger())
+		fetchers := security.NewFetchers(&settings, c.tls, c.credentials, nil, s.logger())
 		c.checkPeers(ctx, s, others, fetchers.Fetcher(networkTimeout))
 	})
 }
 
 // httpClient returns an HTTP client for the node at the URL base. The client authenticates with the local node's
 // certificate and Kerberos ticket.
-func (c *checker) httpClient(ctx context.Context, base string) (nodeclient.Client, error) {
-	client := nodeclient.Client{URL: base, Identify: c.credentials.AddTicket}
+func (c *checker) httpClient(ctx context.Context, base string) (servlet.Client, error) {
+	client := servlet.Client{URL: base, Identify: c.credentials.AddTicket}
 	u, err := url.Parse(base)
 	if err == nil && u.Scheme == "https" {
 		client.TLS, err = c.tls.Config(ctx, u.Hostname())
@@ -329,7 +328,7 @@ func checkLDAP(ctx context.Context, s *subject, conf hadoopconf.LDAP) {
 	s.okf("an LDAP user search succeeds")
 }
 
-func checkTickets(ctx context.Context, s *subject, rules *access.Rules, others *peers.Peers) {
+func checkTickets(ctx context.Context, s *subject, rules *security.Rules, others *peers.Peers) {
 	if !rules.Login().Kerberos {
 		s.okf("Kerberos is disabled")
 		return

@@ -17,16 +17,14 @@ import (
 
 	"gojn/internal/admin/fsck"
 	"gojn/internal/admin/owner"
-	"gojn/internal/base/mounts"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
-	"gojn/internal/monitor/eventlog"
-	"gojn/internal/monitor/selfwatch"
+	"gojn/internal/monitor"
+	"gojn/jnserver/extension/fulldisk"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 	"gojn/storage/editlog"
-	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -74,7 +72,7 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 			err = fmt.Errorf("%w (%w)", err, cause)
 		}
 		const remedy = "use a directory that this user can create and write to, or run the check as the service user"
-		s.addf(Failed, "%v; %s", err, mounts.Remedy(err, dir, remedy))
+		s.addf(Failed, "%v; %s", err, vfs.MountRemedy(err, dir, remedy))
 		return
 	}
 	if existing != dir {
@@ -97,13 +95,13 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 		return
 	}
 	free := humanize.IBytes(info.FreeBytes)
-	neededPerJournal := uint64(reserve.DefaultSize.Promises + reserve.DefaultSize.Segment + editlog.PreallocateSize)
+	neededPerJournal := uint64(fulldisk.DefaultReserve.Promises + fulldisk.DefaultReserve.Segment + editlog.PreallocateSize)
 	switch {
 	case info.FreeBytes < uint64(max(journals, 1))*neededPerJournal:
 		full := fault.DiskFull.Errorf("only %s is free, which is not enough for a new segment and each journal's reserve file: "+
 			"free up space", free)
 		s.add(Failed, full.WithRemedy(dir+"/journal"))
-	case selfwatch.LowOnSpace(info):
+	case monitor.LowOnSpace(info):
 		s.addf(Warning, "only %s and %d inodes are free: free up space", free, info.FreeInodes)
 	}
 	took, err := probeDisk(daemon.WarnWithoutDirSync(c.fsys, s.logger()), existing)
@@ -111,7 +109,7 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 		s.addf(Failed, "%v; the edits need a local file system that supports file locks and fsync, such as ext4 or XFS", err)
 		return
 	}
-	if took > eventlog.SlowSync {
+	if took > monitor.SlowSync {
 		s.addf(Warning, "the disk is slow: a sync took %v; measure the disk with journalnode bench disk", took.Round(time.Millisecond))
 	}
 	s.okf("%s with %s free; file locking works, and a sync took %v", info.Kind, free, took.Round(10*time.Microsecond))
@@ -170,7 +168,7 @@ func probeDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 
 func checkJournal(ctx context.Context, s *subject, root string) {
 	if err := checkPermissions(root); err != nil {
-		s.addf(Failed, "%v; %s", err, mounts.Remedy(err, root, owner.Remedy(vfs.OS(), root)))
+		s.addf(Failed, "%v; %s", err, vfs.MountRemedy(err, root, owner.Remedy(vfs.OS(), root)))
 		return
 	}
 	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {

@@ -3,7 +3,6 @@ package check
 import (
 	"log/slog"
 
-	"gojn/internal/base/mounts"
 	"gojn/storage/vfs"
 )
 
@@ -51,7 +50,7 @@ func FileSystem(fsys vfs.FS, dir string, log *slog.Logger) {
 
 // MountOptions logs a warning for each ext4 option that may lose synced data in dir. It may block on a sync.
 func MountOptions(dir string, log *slog.Logger) {
-	for _, why := range mounts.Ext4Risks(dir) {
+	for _, why := range vfs.Ext4Risks(dir) {
 		log.Warn(mayLoseEditsMessage, "dir", dir, "filesystem", "ext4", "why", why)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"gojn/internal/base/logging"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestFileSystemCautions: each unsafe file system gets one warning with its own explanation, and a safe one gets none.
@@ -16,7 +17,7 @@ func TestFileSystemCautions(t *testing.T) {
 		"vboxsf": "local disk", "fuse": "local disk", "vfat": "hard links", "exfat": "hard links", "ecryptfs": "use ext4 or XFS",
 		"ext4": "", "xfs": "", "btrfs": "", "zfs": "", "f2fs": "", "0x1234": "",
 	} {
-		mem := vfs.NewMem()
+		mem := memfs.NewMem()
 		mem.SetInfo(vfs.FSInfo{Kind: kind})
 		nodetest.Must(t, mem.MkdirAll("/edits", 0o755))
 		log := nodetest.NewLog()

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/admin/javanode"
+	"gojn/internal/admin"
 	"gojn/internal/base/logging"
-	"gojn/internal/base/mounts"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/monitor/log4j"
 	"gojn/internal/monitor/metricsinks"
+	"gojn/storage/vfs"
 )
 
 // outputFiles holds the paths of the files that a node's loggers and metrics sinks write.
@@ -54,7 +54,7 @@ func (c *checker) checkOutputsWritable(s *subject) {
 	try := func(what, path string, errDir error) {
 		if err := cmp.Or(logging.File{Path: path}.CheckWritable(), errDir); err != nil {
 			s.addf(Warning, "the %s %s cannot be written (%v): %s", what, path, err,
-				mounts.Remedy(err, filepath.Dir(path), "create its directory, and let the service user write there"))
+				vfs.MountRemedy(err, filepath.Dir(path), "create its directory, and let the service user write there"))
 		}
 	}
 	own := c.gojnOutputFiles()
@@ -97,7 +97,7 @@ func (c *checker) compareOutputs(s *subject, r *runningNode, o hadoopconf.Option
 	}
 	compare := func(what string, theirs, own []string, remedy string) {
 		for _, path := range theirs {
-			if !slices.ContainsFunc(own, func(other string) bool { return javanode.SameFile(path, other) }) {
+			if !slices.ContainsFunc(own, func(other string) bool { return admin.SameFile(path, other) }) {
 				s.addf(Warning, "the Java JournalNode writes %s to %s, and gojn would write to %s: %s",
 					what, path, cmp.Or(strings.Join(own, " and "), "no file"), remedy)
 			}

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/admin/javanode"
+	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/daemon/listen"
+	"gojn/internal/daemon"
 	"gojn/internal/monitor/jmxexporter"
 	"gojn/internal/monitor/jvmonly"
 )
@@ -21,7 +21,7 @@ import (
 func (c *checker) checkMonitoring(ctx context.Context, s *subject) {
 	r := c.nodeToReplace()
 	var served []int
-	exporters := listen.Exporters{Conf: c.Conf, Agents: c.Agents, AnyPort: true}
+	exporters := daemon.Exporters{Conf: c.Conf, Agents: c.Agents, AnyPort: true}
 	exporters.Open(c.settings, s.logger(), func(e *jmxexporter.Exporter, l net.Listener) {
 		_ = l.Close() // opened only as a test
 		before := len(s.findings())
@@ -79,7 +79,7 @@ func (c *checker) checkJavaProperties(s *subject, r *runningNode) (ports []int) 
 	o := c.Conf
 	m := c.settings.Monitoring
 	o.System = theirs
-	if r.config != nil && r.config.confDir != "" && !javanode.SameFile(r.config.confDir, o.ConfDir) {
+	if r.config != nil && r.config.confDir != "" && !admin.SameFile(r.config.confDir, o.ConfDir) {
 		o.ConfDir = r.config.confDir
 	}
 	if logger := theirs[keyRootLogger]; logger != "" {
@@ -115,9 +115,9 @@ func (c *checker) checkExtraJavaPorts(s *subject, r *runningNode, knownPorts []i
 		s.unexaminedf("the other ports of the Java JournalNode were not examined: list them as root with ss -ltnp")
 		return
 	}
-	ports := listen.Ports(c.settings)
+	ports := daemon.Ports(c.settings)
 	if r.config != nil {
-		ports = append(ports, listen.Ports(r.config.settings)...)
+		ports = append(ports, daemon.Ports(r.config.settings)...)
 	}
 	for _, p := range ports {
 		knownPorts = append(knownPorts, p.Address.Port)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/daemon/listen"
+	"gojn/internal/daemon"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -28,7 +28,7 @@ func TestMonitoring(t *testing.T) {
 		{nil, "", []string{"ok no unsupported monitoring is in use"}},
 		{[]string{agent + rulesFile("rules: []")}, "", []string{"ok port"}},
 		{[]string{agent + rulesFile("rules: ["), "-agentlib:jdwp"}, "journalnode.sink.g.class=G",
-			[]string{"warning the sink g", "warning -agentlib:jdwp", "warning " + listen.ExporterClosedMessage}},
+			[]string{"warning the sink g", "warning -agentlib:jdwp", "warning " + daemon.ExporterClosedMessage}},
 	} {
 		m := newFakeMachine(t)
 		m.addJavaNode(100, m.conf, []int{rpcPort})

@@ -21,17 +21,17 @@ import (
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/status"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/daemon/listen"
+	"gojn/internal/daemon"
 	"gojn/internal/fault"
-	"gojn/internal/security/outgoing"
+	"gojn/internal/security"
 	"gojn/internal/security/ssl"
+	"gojn/jnserver/peers"
 	"gojn/servlet"
 )
 
 // checkAddresses checks that the node can listen on its addresses, and would be reachable under its host names.
 func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.Peers) {
-	ports := listen.Ports(c.settings)
+	ports := daemon.Ports(c.settings)
 	var listens []string
 	for _, p := range ports {
 		listens = append(listens, p.Address.String())
@@ -44,7 +44,7 @@ func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.
 		}
 		_ = l.Close()
 	}
-	names := listen.OwnNames(ctx, c.settings, others)
+	names := daemon.OwnNames(ctx, c.settings, others)
 	if hosts, certain := others.OwnHosts(ctx); len(hosts) > 0 && !certain {
 		s.addf(Warning, "none of the configured JournalNodes (%s) matches this machine and port %d: "+
 			"correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, unless you use NAT",
@@ -56,7 +56,7 @@ func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.
 				"make sure that the NameNodes can reach the node by that name", err)
 		}
 	}
-	if err := listen.Unreachable(ctx, ports, names, net.DefaultResolver); err != nil {
+	if err := daemon.Unreachable(ctx, ports, names, net.DefaultResolver); err != nil {
 		s.addf(Failed, "%v", err)
 	}
 	s.okf("this node is configured as %s, and can listen on %s", strings.Join(names, ", "), strings.Join(listens, ", "))
@@ -70,7 +70,7 @@ func (c *checker) checkCertificates(ctx context.Context, s *subject, others *pee
 		return
 	}
 	server, errServer := ssl.NewNodeServer(c.settings.HTTPS, s.logger())
-	client, errClient := outgoing.NewTLS(c.settings, s.logger())
+	client, errClient := security.NewTLS(c.settings, s.logger())
 	if err := errors.Join(errServer, errClient); err != nil {
 		s.addf(Failed, "%v", err)
 		return
@@ -79,7 +79,7 @@ func (c *checker) checkCertificates(ctx context.Context, s *subject, others *pee
 	if c.settings.HTTPPolicy.HTTP() { // peers download over plain HTTP if it is enabled
 		verdict = Warning
 	}
-	for _, name := range listen.OwnNames(ctx, c.settings, others) {
+	for _, name := range daemon.OwnNames(ctx, c.settings, others) {
 		config, err := client.Config(ctx, name)
 		if err == nil {
 			err = handshake(ctx, config, server.Config())

@@ -13,12 +13,12 @@ import (
 	"syscall"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/nodeclient"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/daemon/listen"
+	"gojn/internal/daemon"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 )
 
@@ -67,11 +67,11 @@ func (c *checker) startVersionCheck(ctx context.Context, rpc *peers.Peers, base 
 
 // peerHTTPClient returns an HTTP client for peer at the URL base. If base is empty, it tries the local node's HTTP port
 // number on the peer's host, and verifies that the right node responds there, since one machine may run several.
-func (c *checker) peerHTTPClient(ctx context.Context, base string, peer peers.Peer) (nodeclient.Client, error) {
+func (c *checker) peerHTTPClient(ctx context.Context, base string, peer peers.Peer) (servlet.Client, error) {
 	if base != "" {
 		return c.httpClient(ctx, base)
 	}
-	port := listen.Ports(c.settings)[1]
+	port := daemon.Ports(c.settings)[1]
 	web, err := c.httpClient(ctx, port.Server+"://"+net.JoinHostPort(peer.Host, strconv.Itoa(port.Address.Port)))
 	if err != nil {
 		return web, err

@@ -7,9 +7,9 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // A Diagnosis describes a journal's JournalNodes and NameNodes, and what is wrong with them.

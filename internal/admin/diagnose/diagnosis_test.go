@@ -7,8 +7,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
-	"gojn/internal/core/storage"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 func diagnose(first, now admin.Quorum, nameNodes ...admin.NameNode) Diagnosis {

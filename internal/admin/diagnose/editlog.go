@@ -8,9 +8,9 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // This file contains the rules for an edit log that is incomplete or not continuous. A hole is a range of txids of

@@ -7,10 +7,9 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/formatcopy"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // This file contains the rules for formats, wiped directories and conflicting namespaces. When a gojn node is
@@ -45,7 +44,7 @@ func (d Diagnosis) likelyUndo() quorum.LikelyUndo {
 
 // HasUndoneFormat reports whether the node still has the record of an undone format.
 func (n Node) HasUndoneFormat() bool {
-	return slices.ContainsFunc(n.NodeJournals().Kept, func(r formatcopy.Record) bool { return r.Undo != nil })
+	return slices.ContainsFunc(n.NodeJournals().Kept, func(r storage.KeptCopy) bool { return r.Undo != nil })
 }
 
 // ReplacedUpTo returns the last txid of an earlier journal that a format has replaced without changing the namespace,
@@ -56,7 +55,7 @@ func (d Diagnosis) ReplacedUpTo() storage.TxID {
 	namespace := storage.Namespace{NamespaceID: current.ID, ClusterID: current.ClusterID}
 	var highest storage.TxID
 	for _, n := range d.Nodes {
-		highest = max(highest, formatcopy.ReplacedUpTo(n.NodeJournals().Kept, namespace))
+		highest = max(highest, storage.ReplacedUpTo(n.NodeJournals().Kept, namespace))
 	}
 	return highest
 }

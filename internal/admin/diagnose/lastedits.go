@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // This file decides whether the journal may lack its last edits although no txid shows that. A NameNode also writes each

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // This file has the rules for the states of the NameNodes.

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/fetch"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
 )
 
 // A Node is a JournalNode's response, compared with those of the other nodes.
@@ -152,7 +152,7 @@ func (d Diagnosis) willDownloadGaps(n Node) bool {
 		return false
 	}
 	precedesOpen := n.Gaps[len(n.Gaps)-1].Last == n.Segment-1
-	return fetch.RoundIsPending(n.Health.Sync.LastRound, n.Health.WritingSince, precedesOpen)
+	return servlet.RoundIsPending(n.Health.Sync.LastRound, n.Health.WritingSince, precedesOpen)
 }
 
 // LacksJournal reports whether the node responds, and has no formatted directory for the journal.

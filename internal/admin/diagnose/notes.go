@@ -9,8 +9,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // History lists the latest events of a journal. Only gojn nodes report these events, and they forget LastPurge and

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
 )
 
 // findOtherLists returns a finding for each NameNode that runs with a different list of JournalNodes. The active NameNode comes last.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // This file checks the preconditions of commands that can lose edits. A check refuses only what it has seen to be unsafe. For

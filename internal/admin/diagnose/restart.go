@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // A Restart is one journal's verdict on whether some nodes may be restarted.

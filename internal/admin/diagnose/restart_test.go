@@ -6,9 +6,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // TestSafeToRestart: a node is safe to restart if the writer keeps a majority without it. If no node is named, every node must be in the

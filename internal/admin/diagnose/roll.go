@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // This file decides whether the edit log may be rolled, and by which NameNode.

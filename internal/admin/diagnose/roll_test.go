@@ -6,7 +6,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // TestConfirmedWriter: a NameNode may be asked to roll only if the nodes have its segment open or, if it reports no

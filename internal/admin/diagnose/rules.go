@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // A Cause is the name of a rule, and of the fault that the rule finds.

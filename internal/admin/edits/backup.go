@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // Backup provides access to the segments in a backup.

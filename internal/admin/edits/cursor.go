@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"math"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

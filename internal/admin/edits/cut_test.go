@@ -7,8 +7,8 @@ import (
 	"os"
 	"testing"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 )
 
 func TestCutAcrossSegments(t *testing.T) {

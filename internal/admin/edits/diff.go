@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"gojn/internal/admin/editops"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A Relation is the result of comparing a transaction in two logs.

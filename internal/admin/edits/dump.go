@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"gojn/internal/admin/editops"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // XML tells Dump to choose between editops.XML2 and editops.XML3 according to the log's layout version.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 )
 
 func compress(t *testing.T, b []byte) []byte {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gojn/internal/admin/editops"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A Listing describes the segments of a log and their problems.

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // A Log is a sequence of segments of one journal. The segments may be in local files, in a backup or on running nodes.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"gojn/internal/admin/editops"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // maxListed limits each list of problems or ranges in a result, since a corrupt file can have millions.

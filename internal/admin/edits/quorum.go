@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/editops"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // Statistics summarizes the operations in a log.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/storage"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // TestWhichNodeIsWrong: a node's epochs and segment ranges are checked against those of the majority.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

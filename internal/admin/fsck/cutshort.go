@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // This file handles segments that were finalized too short. If two nodes lose their disks while the third is lagging,

@@ -14,8 +14,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/owner"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -8,8 +8,8 @@ import (
 	"gojn/internal/admin/remedy"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/shell"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/storage"
 )
 
 // A Report is the result of checking or repairing one journal.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 func quorumNodes(nodes []admin.Node) []quorum.Node { return admin.Quorum{Nodes: nodes}.QuorumNodes() }

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // Nodes reads every finalized segment of journal j from every node and compares the copies. A gojn node verifies the

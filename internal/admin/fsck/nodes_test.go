@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // TestExpectsSelfRepair: if no node has an intact copy of a corrupt segment, fsck waits only until the node reports

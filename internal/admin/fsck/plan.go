@@ -8,9 +8,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/remedy"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/offline"
+	"gojn/jnserver/extension/offline"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // A plan holds the steps that repair one directory. Planning updates the in-memory state of the directory as if the

@@ -20,14 +20,15 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // A journalSpec describes a directory or a node. By default, its promised epoch is 4 and its writer epoch is 3. It is
@@ -126,7 +127,7 @@ func edits(first, last, hole, otherFrom storage.TxID, ended bool) string {
 	return string(file)
 }
 
-func (h journalSpec) disk(t *testing.T) *vfs.Mem {
+func (h journalSpec) disk(t *testing.T) *memfs.Mem {
 	changes := map[string]string{segmentA: remove, segmentB: remove, segmentOpen: remove}
 	maps.Copy(changes, h.files)
 	return newMemJournal(t, changes)
@@ -178,7 +179,7 @@ func runPlans(t *testing.T, withRPC bool, cases map[string]planCase) {
 	defer w.web.Close()
 	conf := nodetest.ConfDir(t, map[string]string{"dfs.namenode.shared.edits.dir": "qjournal://" + nodetest.FreePort(t) + "/ns1"})
 	var err error
-	w.cluster, err = admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: conf}, Timeout: nodetest.Timeout, FS: vfs.NewMem()})
+	w.cluster, err = admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: conf}, Timeout: nodetest.Timeout, FS: memfs.NewMem()})
 	nodetest.Must(t, err)
 	nodetest.Must(t, w.cluster.FS.MkdirAll(os.TempDir(), 0o755))
 	for name, c := range cases {
@@ -238,7 +239,7 @@ func (w *planHarness) peer(t *testing.T, h journalSpec) peers.Peer {
 }
 
 // repair computes and executes the plan, and returns the text of its steps, refusals and advice.
-func (w *planHarness) repair(t *testing.T, c planCase, mem *vfs.Mem) string {
+func (w *planHarness) repair(t *testing.T, c planCase, mem *memfs.Mem) string {
 	o := Repair{FS: mem, AcceptLoss: c.acceptLoss, HistoryOf: c.historyOf, Progress: noProgress}
 	for _, words := range strings.FieldsFunc(c.from, func(r rune) bool { return r == ',' }) {
 		h := parseSpec(words)
@@ -267,7 +268,7 @@ func (w *planHarness) repair(t *testing.T, c planCase, mem *vfs.Mem) string {
 }
 
 // checkMatches returns an error that lists how the directory in mem differs from h, or nil if they match.
-func (h journalSpec) checkMatches(mem *vfs.Mem) (err error) {
+func (h journalSpec) checkMatches(mem *memfs.Mem) (err error) {
 	got := map[string]string{}
 	for name, content := range filesIn(mem, memRoot+"/current") {
 		got[strings.TrimPrefix(name, memRoot+"/current/")] = content

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/remedy"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/adopt"
-	"gojn/internal/extension/offline"
+	"gojn/jnserver/extension/adopt"
+	"gojn/jnserver/extension/offline"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

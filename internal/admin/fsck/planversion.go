@@ -10,8 +10,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/remedy"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/offline"
+	"gojn/jnserver/extension/offline"
+	"gojn/storage"
 )
 
 // findVersion returns the VERSION that must replace the directory's, or nil if no replacement is needed. The ok result

@@ -18,17 +18,18 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 const memRoot = "/edits/ns1"
 
 // newMemJournal is like newJournal, but uses an in-memory file system that can simulate power failures.
-func newMemJournal(t *testing.T, changes map[string]string) *vfs.Mem {
-	mem := vfs.NewMem()
+func newMemJournal(t *testing.T, changes map[string]string) *memfs.Mem {
+	mem := memfs.NewMem()
 	nodetest.Must(t, mem.MkdirAll(memRoot+"/current/paxos", 0o755))
 	for name, content := range journalWith(changes) {
 		_, err := smallfile.Replace(mem, memRoot+"/current/"+name, []byte(content))
@@ -37,7 +38,9 @@ func newMemJournal(t *testing.T, changes map[string]string) *vfs.Mem {
 	return cloneWithAllWrites(mem)
 }
 
-func cloneWithAllWrites(mem *vfs.Mem) *vfs.Mem { return mem.CrashClone(func() bool { return true }) }
+func cloneWithAllWrites(mem *memfs.Mem) *memfs.Mem {
+	return mem.CrashClone(func() bool { return true })
+}
 
 // filesIn returns the contents of all files below dir, keyed by path.
 func filesIn(fsys vfs.FS, dir string) map[string]string {
@@ -55,7 +58,7 @@ func filesIn(fsys vfs.FS, dir string) map[string]string {
 }
 
 // outcome describes the state and the segments of a node started on a clone of mem.
-func outcome(mem *vfs.Mem) string {
+func outcome(mem *memfs.Mem) string {
 	mem = cloneWithAllWrites(mem)
 	text, files := stateAfterStart(mem, memRoot), filesIn(mem, memRoot+"/current")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -117,11 +120,13 @@ func TestRepair_PowerCut(t *testing.T) {
 				return err
 			}
 			// Each run that restores the vote raises the promised epoch.
-			done := func(mem *vfs.Mem) bool { return strings.Replace(outcome(mem), "promised 6", "promised 5", 1) == c.want }
+			done := func(mem *memfs.Mem) bool {
+				return strings.Replace(outcome(mem), "promised 6", "promised 5", 1) == c.want
+			}
 			mem, random := newMemJournal(t, c.changes), rand.New(rand.NewPCG(1, 2))
 			before, old, wiped := outcome(mem), filesIn(mem, memRoot), !strings.Contains(c.want, "writer 3")
-			var cuts []*vfs.Mem
-			nodetest.Must(t, repair(vfs.Inject(mem, func(op vfs.Op) error {
+			var cuts []*memfs.Mem
+			nodetest.Must(t, repair(memfs.Inject(mem, func(op memfs.Op) error {
 				if slices.Contains([]string{"writeat", "sync", "syncdir", "mkdir", "link", "rename", "remove", "removeall"}, op.Kind) {
 					cuts = append(cuts, mem.CrashClone(nil), cloneWithAllWrites(mem), mem.CrashReordered(func() bool { return random.IntN(2) == 0 }))
 				}
@@ -137,7 +142,7 @@ func TestRepair_PowerCut(t *testing.T) {
 				}
 				started := cloneWithAllWrites(cut)
 				stateAfterStart(started, memRoot)
-				for _, disk := range []*vfs.Mem{cut, started} {
+				for _, disk := range []*memfs.Mem{cut, started} {
 					if err := repair(disk); err != nil || !done(disk) {
 						t.Fatalf("cut %d, at %s; then %s: %v", i, got, outcome(disk), err)
 					}

@@ -11,10 +11,10 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/owner"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/offline"
 	"gojn/internal/fault"
 	"gojn/jnserver"
+	"gojn/jnserver/extension/offline"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/base/shell"
-	"gojn/internal/core/storage"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

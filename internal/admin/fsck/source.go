@@ -13,8 +13,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/owner"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

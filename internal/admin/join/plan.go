@@ -17,10 +17,10 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/owner"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

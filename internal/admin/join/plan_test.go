@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/internal/core/storage"
+	"gojn/storage"
 )
 
 // TestCheckOthers: a node may join only if the responding nodes have every surviving acknowledged edit.

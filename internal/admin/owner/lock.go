@@ -6,7 +6,7 @@ import (
 	"os"
 	"syscall"
 
-	"gojn/internal/core/storage"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -26,8 +26,8 @@ import (
 
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
 )
 
 // Advice is what an operator should do next about a journal. If it has a Question, none of its steps is destructive.

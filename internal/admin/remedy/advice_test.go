@@ -10,8 +10,8 @@ import (
 
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/quorum"
 )
 
 // factsOf diagnoses a scenario. All facts are known unless an option says otherwise.

@@ -8,9 +8,9 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // Facts are what the advice needs in addition to a journal's diagnosis.

@@ -7,8 +7,8 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
 )
 
 // This file has the only constructors of steps that act on a NameNode.

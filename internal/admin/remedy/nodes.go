@@ -9,9 +9,9 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // A nodeRemedy returns the command that fixes a fault in the journal directory dir.

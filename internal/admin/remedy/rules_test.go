@@ -15,9 +15,9 @@ import (
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/quorum"
 )
 
 // A circumstance changes a scenario by statements, by a function, or both.

@@ -10,8 +10,8 @@ import (
 
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/storage"
 )
 
 // editsDirPlaceholder stands for the edits directory of a node that has not reported it.

@@ -9,7 +9,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 const (

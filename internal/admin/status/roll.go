@@ -11,8 +11,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/peers"
+	"gojn/storage"
 )
 
 // The limits of the pause between requests to roll a journal. The pause doubles each time, because rolling never helps

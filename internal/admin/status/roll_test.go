@@ -11,8 +11,8 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/core/storage"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // rollerForTest counts the calls, which end with fail, and keeps the notes.

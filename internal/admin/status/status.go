@@ -16,7 +16,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/remedy"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 )
 
 // Status is the diagnosis of a journal together with the advice for it.

@@ -9,8 +9,8 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/remedy"
 	"gojn/internal/base/shell"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
+	"gojn/jnserver/quorum"
 )
 
 const startNode = "systemctl start " + fault.Unit

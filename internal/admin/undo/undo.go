@@ -17,13 +17,12 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/owner"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension"
-	"gojn/internal/extension/formatcopy"
 	"gojn/jnserver"
-	"gojn/storage/reserve"
+	"gojn/jnserver/extension/formatcopy"
+	"gojn/jnserver/extension/fulldisk"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -53,7 +52,7 @@ type Result struct {
 	// Refused explains why nothing was done. It is empty if the undo is safe.
 	Refused string `json:"refused,omitempty"`
 	// Undo describes the change to the local node. It is nil if the undo is unnecessary or was refused.
-	Undo *formatcopy.Undo `json:"undo,omitempty"`
+	Undo *storage.FormatUndo `json:"undo,omitempty"`
 	// Kept is the directory that preserves the journal that the undo displaced.
 	Kept string `json:"kept,omitempty"`
 	// Notes lists the conditions that could not be checked.
@@ -130,7 +129,7 @@ func (u *journalUndo) run(ctx context.Context) (listed bool, err error) {
 	}
 	u.self = slices.IndexFunc(q.Nodes, func(n admin.Node) bool { return n.Peer == selves[0].Peer })
 	u.running = selves[0].Reachable
-	var dir *extension.Dir
+	var dir *jnserver.Dir
 	if !u.DryRun && !u.running {
 		dir, err = u.open()
 		switch {
@@ -165,7 +164,7 @@ func (u *journalUndo) run(ctx context.Context) (listed bool, err error) {
 
 // open opens and locks the journal's directory. It fails if another user owns the directory, since the node could not
 // open the new files. It also fails if the edits directory is missing, since its disk may not be mounted.
-func (u *journalUndo) open() (*extension.Dir, error) {
+func (u *journalUndo) open() (*jnserver.Dir, error) {
 	err := owner.Check(u.cluster.FS, u.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = owner.Check(u.cluster.FS, filepath.Dir(u.Dir))
@@ -176,8 +175,8 @@ func (u *journalUndo) open() (*extension.Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	return extension.Open(storage.Options{FS: u.cluster.FS, Root: u.Dir, CurrentPerm: u.cluster.Settings.EditsDirPerm,
-		LockOwner: jnserver.LockOwner(), Now: time.Now}, reserve.DefaultSize, nil)
+	return jnserver.OpenDir(storage.Options{FS: u.cluster.FS, Root: u.Dir, CurrentPerm: u.cluster.Settings.EditsDirPerm,
+		LockOwner: jnserver.LockOwner(), Now: time.Now}, fulldisk.DefaultReserve, nil)
 }
 
 // collectStates records each node's current journal and backup copies, and fills in u.Nodes. It reads the local node's

@@ -1,6 +1,6 @@
 // Package javaregexp implements the pattern and replacement syntax of java.util.regex.
 //
-// It is tested through its callers, mainly internal/security/principals and internal/monitor/jmxexporter.
+// It is tested through its callers, mainly internal/security/kerberos and internal/monitor/jmxexporter.
 package javaregexp
 
 import (

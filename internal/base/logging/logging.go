@@ -13,8 +13,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"gojn/internal/base/loglimit"
 )
 
 // A Format selects how log lines are formatted.
@@ -80,7 +78,7 @@ type Log struct {
 	logger *slog.Logger
 	// levelChanges logs calls of SetLevel regardless of the loggers' levels, at most once a minute for each combination
 	// of client, logger and level.
-	levelChanges *loglimit.Logger
+	levelChanges *Limited
 }
 
 // New returns a Log that writes each line to w synchronously. It is meant for commands and tests.
@@ -96,7 +94,7 @@ func newLog(c Config, open func(Appender) io.Writer) *Log {
 	l.logger = slog.New(all.named(JournalNode))
 	changes := all.named(levelServlet)
 	changes.level = &slog.LevelVar{}
-	l.levelChanges = loglimit.New(slog.New(changes), time.Minute, 100, time.Now)
+	l.levelChanges = NewLimited(slog.New(changes), time.Minute, 100, time.Now)
 	return l
 }
 

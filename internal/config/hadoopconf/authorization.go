@@ -6,7 +6,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var authorizationKeys = &section{title: "RPC authorization"}
@@ -16,7 +16,7 @@ var (
 		Name: "hadoop.security.authorization", Default: "false", File: CoreDefault,
 		Doc: "`true` enables service-level authorization with the ACLs below. They are also read from " +
 			"hadoop-policy.xml in the configuration directory (or the file that `HADOOP_POLICYFILE` names).",
-	}, value.Boolean)
+	}, conffile.Boolean)
 
 	defaultACLKeys = newServiceKeys("security.service.authorization.default", "*", SameIn27,
 		"The ACL for a protocol that has none of its own: `user1,user2 group1,group2`, `*` for everyone, or a space for nobody.")
@@ -28,7 +28,7 @@ var (
 	proxyUser = newKey(authorizationKeys, Key{
 		Name: "hadoop.proxyuser.<user>.*",
 		Doc:  "`hosts`, `users`, `groups`: whom this user may impersonate, and from where. NameNodes do not need it.",
-	}, value.Text)
+	}, conffile.Text)
 )
 
 // serviceKeys holds the keys for the ACLs and host lists of one RPC protocol.
@@ -36,7 +36,7 @@ type serviceKeys struct{ acl, blockedACL, hosts, blockedHosts typedKey[string] }
 
 func newServiceKeys(prefix, allowDefault string, in27 In27, doc string) serviceKeys {
 	add := func(suffix, def, doc string) typedKey[string] {
-		return newKey(authorizationKeys, Key{Name: prefix + suffix, Default: def, In27: in27, Doc: doc}, value.Verbatim)
+		return newKey(authorizationKeys, Key{Name: prefix + suffix, Default: def, In27: in27, Doc: doc}, conffile.Verbatim)
 	}
 	return serviceKeys{
 		add(".acl", allowDefault, doc),
@@ -97,12 +97,12 @@ type groupACLs struct {
 func (r *reader) findGroupACLs(a Authorization) groupACLs {
 	var use groupACLs
 	add := func(keys *[]string, key, users, groups string) {
-		if _, named, _ := value.ParseACL(users, groups); len(named) > 0 && !slices.Contains(*keys, key) {
+		if _, named, _ := conffile.ParseACL(users, groups); len(named) > 0 && !slices.Contains(*keys, key) {
 			*keys = append(*keys, key)
 		}
 	}
 	addList := func(keys *[]string, list Setting) {
-		users, groups := value.SplitACL(list.Value)
+		users, groups := conffile.SplitACL(list.Value)
 		add(keys, list.Key, users, groups)
 	}
 	for _, s := range a.Services {

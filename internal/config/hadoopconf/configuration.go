@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/compat"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // A Property is a key with its unexpanded value and the place where it was set.
@@ -113,5 +113,5 @@ func (c *Configuration) Get(key string) (value string, ok bool, err error) {
 // Trimmed is like Get but removes leading and trailing white space, as Configuration.getTrimmed does.
 func (c *Configuration) Trimmed(key string) (text string, ok bool, err error) {
 	text, ok, err = c.Get(key)
-	return value.Trim(text), ok, err
+	return conffile.Trim(text), ok, err
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var journalKeys = &section{title: "Journals"}
@@ -18,36 +18,36 @@ var (
 	editsDir = newKey(journalKeys, Key{
 		Name: "dfs.journalnode.edits.dir", Default: "/tmp/hadoop/dfs/journalnode/", File: HDFSDefault, In27: CodeIn27,
 		Doc: "Directory of all journals: one absolute path, created if it is missing.",
-	}, value.Text)
+	}, conffile.Text)
 	nameserviceEditsDir = newKey(journalKeys, Key{
 		Name: "dfs.journalnode.edits.dir.<nameservice>", In27: NotIn27,
 		Doc: "Directory of one nameservice's journals.",
-	}, value.Text)
+	}, conffile.Text)
 	editsDirPerm = newKey(journalKeys, Key{
 		Name: "dfs.journalnode.edits.dir.perm", Default: "700", File: HDFSDefault, In27: NotIn27, ByRelease: true,
 		ReadLater: true,
 		Doc:       "Permissions of a newly formatted journal's `current` directory. If unset, the umask applies.",
-	}, value.New(parseMode, "set octal digits like 700 or clauses like u=rwx,g=rx,o="))
+	}, conffile.NewFormat(parseMode, "set octal digits like 700 or clauses like u=rwx,g=rx,o="))
 	allNameservices = newKey(journalKeys, Key{
 		Name: "dfs.nameservices", File: HDFSDefault,
 		Doc: "The nameservices. If there is one, its own edits directory is checked and created at startup.",
-	}, value.List)
+	}, conffile.List)
 	internalNameservices = newKey(journalKeys, Key{
 		Name: "dfs.internal.nameservices", File: HDFSDefault,
 		Doc: "Overrides `dfs.nameservices`.",
-	}, value.List)
+	}, conffile.List)
 	noEditLogChannelFlush = newKey(journalKeys, Key{
 		Name: "dfs.namenode.edits.noeditlogchannelflush", Default: "false", File: HDFSDefault,
 		Doc: "`true`: segments are opened for synchronous writes instead of being flushed.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	_ = newKey(journalKeys, Key{
 		Name: "hadoop.tmp.dir", Default: "/tmp/hadoop-${user.name}", File: CoreDefault,
 		Doc: "For use in other values, as `${hadoop.tmp.dir}`.",
-	}, value.Text)
+	}, conffile.Text)
 )
 
 func parseMode(s string) (*fs.FileMode, error) {
-	mode, err := value.ParsePermission(s)
+	mode, err := conffile.ParsePermission(s)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/config/sitexml"
+	"gojn/internal/config/conffile"
 )
 
 // Hadoop container images generate site files from environment variables before they start a daemon. They use two
@@ -35,7 +35,7 @@ func (c *Configuration) addEnvironment(file string) (found bool) {
 			continue
 		}
 		found = true
-		c.addProperty(sitexml.Property{Name: key, Value: text, HasValue: text != "", Origin: origin}, origin)
+		c.addProperty(conffile.Property{Name: key, Value: text, HasValue: text != "", Origin: origin}, origin)
 	}
 	return found
 }

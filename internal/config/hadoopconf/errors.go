@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
-
-	"gojn/internal/config/redact"
 )
 
 // A KeyError describes a configuration value that prevents the JournalNode from starting (exit code 255).
@@ -81,19 +79,19 @@ func isInvisible(r rune) bool {
 // redact removes sensitive values, such as passwords, from the recorded warnings and errors. It hides the same keys as
 // /conf.
 func (r *reader) redact() {
-	patterns, _, _ := r.Get(redact.PatternsKey)
-	redactor := redact.New(patterns)
+	patterns, _, _ := r.Get(PatternsKey)
+	redactor := NewRedactor(patterns)
 	for i := range r.warnings {
 		if w := &r.warnings[i]; w.Value != "" && redactor.Sensitive(w.Key) {
-			w.Text = strings.ReplaceAll(w.Text, w.Value, redact.Text)
-			w.Value = redact.Text
+			w.Text = strings.ReplaceAll(w.Text, w.Value, RedactedText)
+			w.Value = RedactedText
 		}
 	}
 	for _, err := range r.errs {
 		var bad *KeyError
 		if errors.As(err, &bad) && bad.Value != "" && redactor.Sensitive(bad.Key) {
-			bad.Reason = strings.ReplaceAll(bad.Reason, bad.Value, redact.Text)
-			bad.Value = redact.Text
+			bad.Reason = strings.ReplaceAll(bad.Reason, bad.Value, RedactedText)
+			bad.Value = RedactedText
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var groupKeys = &section{title: "Group mapping", intro: "Groups are resolved only for an ACL that names a group."}
@@ -22,7 +22,7 @@ var (
 			"(JniBasedUnixGroupsMappingWithFallback, JniBasedUnixGroupsMapping, ShellBasedUnixGroupsMapping), LDAP " +
 			"(LdapGroupsMapping, RuleBasedLdapGroupsMapping), several providers (CompositeGroupsMapping) or none " +
 			"(NullGroupsMapping). [Other classes](security.md#groups) are not supported.",
-	}, value.Text)
+	}, conffile.Text)
 	groupProviders = newKey(groupKeys, Key{
 		Name: "hadoop.security.group.mapping.providers", In27: CodeIn27,
 		Doc: "The providers of CompositeGroupsMapping, separated by commas without spaces.",
@@ -30,32 +30,32 @@ var (
 	groupsCombined = newKey(groupKeys, Key{
 		Name: "hadoop.security.group.mapping.providers.combined", Default: "true", File: CoreDefault, In27: CodeIn27,
 		Doc: "`false`: a user has only the groups of the first provider that knows any.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	groupProvider = newKey(groupKeys, Key{
 		Name: "hadoop.security.group.mapping.provider.<name>",
 		Doc:  "The class of a provider. Add a suffix such as `.ldap.url` to override that LDAP key for this provider.",
-	}, value.Text)
+	}, conffile.Text)
 	groupsCache = newKey(groupKeys, Key{
 		Name: "hadoop.security.groups.cache.secs", Default: "300", File: CoreDefault,
 		Doc: "Seconds for which a user's groups are cached. While lookups fail, they are cached ten times as long.",
-	}, value.Positive(value.Duration(time.Second)))
+	}, conffile.Positive(conffile.Duration(time.Second)))
 	backgroundReload = newKey(groupKeys, Key{
 		Name: "hadoop.security.groups.cache.background.reload", Default: "false", File: CoreDefault,
 		Doc: "`true`: expired entries are refreshed in the background.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	negativeCache = newKey(groupKeys, Key{
 		Name: "hadoop.security.groups.negative-cache.secs", Default: "30", File: CoreDefault,
 		Doc: "Seconds for which an empty result or a failed lookup is cached. 0 or less: not cached.",
-	}, value.Duration(time.Second))
+	}, conffile.Duration(time.Second))
 	groupTimeout = newKey(groupKeys, Key{
 		Name: "hadoop.security.groups.shell.command.timeout", Default: "0s", File: CoreDefault, In27: NotIn27,
 		ReadLater: true,
 		Doc:       "Timeout of the `id` command, such as `10s`. 0: five minutes.",
-	}, value.New(parseDuration, "set a duration like 10s"))
+	}, conffile.NewFormat(parseDuration, "set a duration like 10s"))
 	staticGroups = newKey(groupKeys, Key{
 		Name: "hadoop.user.group.static.mapping.overrides", Default: "dr.who=;", File: CoreDefault,
 		Doc: "Static groups, which override lookups: `user=group1,group2;user2=`.",
-	}, value.New(parseStaticGroups, "set user=group1,group2 and separate users with semicolons"))
+	}, conffile.NewFormat(parseStaticGroups, "set user=group1,group2 and separate users with semicolons"))
 )
 
 const (
@@ -64,7 +64,7 @@ const (
 )
 
 // untrimmedList parses a comma-separated list without trimming its items, like Configuration.getStrings.
-var untrimmedList = value.New(func(s string) ([]string, error) { return splitNonEmpty(s, ','), nil }, "")
+var untrimmedList = conffile.NewFormat(func(s string) ([]string, error) { return splitNonEmpty(s, ','), nil }, "")
 
 // GroupMapping configures how a user's groups are looked up. It corresponds to Hadoop's Groups class.
 type GroupMapping struct {
@@ -213,10 +213,10 @@ func (r *reader) reportUnresolvableGroups(use groupACLs, key Key, reason, remedy
 
 // parseDuration parses a duration with a unit, such as 10s, or a plain number of milliseconds.
 func parseDuration(s string) (time.Duration, error) {
-	if d, err := value.Milliseconds.Parse(s); err == nil {
+	if d, err := conffile.Milliseconds.Parse(s); err == nil {
 		return d, nil
 	}
-	d, err := time.ParseDuration(strings.ToLower(value.Trim(s)))
+	d, err := time.ParseDuration(strings.ToLower(conffile.Trim(s)))
 	if err != nil {
 		return 0, errors.New("not a duration")
 	}

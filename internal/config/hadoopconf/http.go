@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"gojn/internal/base/compat"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var httpKeys = &section{title: "HTTP port"}
@@ -15,59 +15,59 @@ var (
 	httpAddress = newKey(httpKeys, Key{
 		Name: "dfs.journalnode.http-address", Default: "0.0.0.0:8480", File: HDFSDefault,
 		Doc: "The HTTP address. The port defaults to 8480.",
-	}, value.Address(8480))
+	}, conffile.Address(8480))
 	httpBindHost = newKey(httpKeys, Key{
 		Name: "dfs.journalnode.http-bind-host", File: HDFSDefault, In27: NotIn27,
 		Doc: "The bind address, if it differs.",
-	}, value.BindHost)
+	}, conffile.BindHost)
 	httpHosts = newKey(httpKeys, Key{
 		Name: "gojn.http.hosts", Default: "*", In27: NotIn27,
 		Doc: "Hosts that may use the HTTP and HTTPS ports: addresses, IPv4 ranges like 10.0.0.0/8, host names, or " +
 			"`*`. List the NameNodes, the other JournalNodes, monitoring, and 127.0.0.1 for `journalnode health`. " +
 			"Others get 403, except for `/livez` and `/readyz`.",
-	}, value.Text)
+	}, conffile.Text)
 	httpIdleTimeout = newKey(httpKeys, Key{
 		Name: "hadoop.http.idle_timeout.ms", Default: "60000", File: CoreDefault, In27: NotIn27, Default27: "200000",
 		ByRelease: true,
 		Doc: "Idle timeout in milliseconds. It also limits a client's pauses before its first request and during a " +
 			"download, but never to less than the default. 0 or less: none.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	maxRequestHeader = newKey(httpKeys, Key{
 		Name: "hadoop.http.max.request.header.size", Default: "65536", In27: NotIn27,
 		Doc: "Maximum size of a request header, in bytes.",
-	}, value.Positive(value.Integer))
+	}, conffile.Positive(conffile.Integer))
 	httpBacklog = newKey(httpKeys, Key{
 		Name: "hadoop.http.socket.backlog.size", Default: "500", In27: NotIn27,
 		Doc: "Length of the port's listen queue.",
-	}, value.Integer)
+	}, conffile.Integer)
 	httpHeader = newKey(httpKeys, Key{
 		Name: "hadoop.http.header.<name>", In27: NotIn27,
 		Doc: "A header for every response. Its name may contain letters, `-` and `_`.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 	nanFilter = newKey(httpKeys, Key{
 		Name: "hadoop.http.jmx.nan-filter.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
 		Doc: "`true`: `/jmx` prints 0.0 in place of NaN, which is not JSON.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	httpMetrics = newKey(httpKeys, Key{
 		Name: "hadoop.http.metrics.enabled", Default: "true", File: CoreDefault, In27: NotIn27,
 		Doc: "`/jmx` has the bean `HttpServer2-<port>`, unless `gojn.compat.release` is 2.x.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	metricsSession = newKey(httpKeys, Key{
 		Name: "dfs.metrics.session-id",
 		Doc:  "The tag SessionId of the JVM metrics in `/jmx` and `/prom`.",
-	}, value.Text)
+	}, conffile.Text)
 	prometheus = newKey(httpKeys, Key{
 		Name: "hadoop.prometheus.endpoint.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
 		Doc: "`true` enables `/prom`, with the same metric names as the Java JournalNode.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	xFrameEnabled = newKey(httpKeys, Key{
 		Name: "dfs.xframe.enabled", Default: "true", File: HDFSDefault, In27: NotIn27,
 		Doc: "Every response has the header X-FRAME-OPTIONS, unless `gojn.compat.release` is 2.x.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	xFrameValue = newKey(httpKeys, Key{
 		Name: "dfs.xframe.value", Default: "SAMEORIGIN", File: HDFSDefault, In27: NotIn27, ReadLater: true,
 		Doc: "Its value: `DENY`, `SAMEORIGIN` or `ALLOW-FROM`.",
-	}, value.OneOf("DENY", "SAMEORIGIN", "ALLOW-FROM"))
+	}, conffile.OneOf("DENY", "SAMEORIGIN", "ALLOW-FROM"))
 )
 
 // HTTPServer is the configuration of the HTTP port. Except for Address and BindHost, it also applies to the HTTPS port.
@@ -124,7 +124,7 @@ func (r *reader) headers() []Header {
 		}
 		// Like Jetty, replace characters that could terminate the header line with spaces.
 		text := strings.NewReplacer("\r", " ", "\n", " ", "\x00", " ").Replace(key.read(r))
-		all = append(all, Header{Name: name, Value: value.Trim(text)})
+		all = append(all, Header{Name: name, Value: conffile.Trim(text)})
 	})
 	return all
 }

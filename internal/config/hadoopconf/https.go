@@ -9,7 +9,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var httpsKeys = &section{title: "HTTPS"}
@@ -18,42 +18,42 @@ var (
 	httpPolicy = newKey(httpsKeys, Key{
 		Name: "dfs.http.policy", Default: "HTTP_ONLY", File: HDFSDefault,
 		Doc: "`HTTP_ONLY`, `HTTPS_ONLY` or `HTTP_AND_HTTPS`. NameNodes use HTTPS only with `HTTPS_ONLY`.",
-	}, value.WithMessage(value.OneOf(string(HTTPOnly), string(HTTPSOnly), string(HTTPAndHTTPS)),
+	}, conffile.WithMessage(conffile.OneOf(string(HTTPOnly), string(HTTPSOnly), string(HTTPAndHTTPS)),
 		"Unrecognized value '%s' for dfs.http.policy"))
 	httpsAddress = newKey(httpsKeys, Key{
 		Name: "dfs.journalnode.https-address", Default: "0.0.0.0:8481", File: HDFSDefault,
 		Doc: "Address of the HTTPS port. It must be valid, port included, even if HTTPS is off.",
-	}, value.Address(value.NoDefaultPort))
+	}, conffile.Address(conffile.NoDefaultPort))
 	httpsBindHost = newKey(httpsKeys, Key{
 		Name: "dfs.journalnode.https-bind-host", File: HDFSDefault, In27: NotIn27,
 		Doc: "The bind address, if it differs.",
-	}, value.BindHost)
+	}, conffile.BindHost)
 	serverResource = newKey(httpsKeys, Key{
 		Name: "dfs.https.server.keystore.resource", Default: "ssl-server.xml", File: HDFSDefault,
 		Doc: "The file in the configuration directory that has the `ssl.server.*` keys.",
-	}, value.Text)
+	}, conffile.Text)
 	needClientAuth = newKey(httpsKeys, Key{
 		Name: "dfs.client.https.need-auth", Default: "false", File: HDFSDefault,
 		Doc: "`true`: clients must present a trusted certificate.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	tlsProtocols = newKey(httpsKeys, Key{
 		Name: "hadoop.ssl.enabled.protocols", Default: "TLSv1.2", File: CoreDefault, ReadLater: true,
 		Doc: "TLS versions. `TLSv1.2` alone means TLSv1.2 and TLSv1.3, as in Jetty. Older versions are not supported.",
-	}, value.New(parseProtocols, "set TLSv1.2, TLSv1.3 or both"))
+	}, conffile.NewFormat(parseProtocols, "set TLSv1.2, TLSv1.3 or both"))
 	clientResource = newKey(httpsKeys, Key{
 		Name: "hadoop.ssl.client.conf", Default: "ssl-client.xml", File: CoreDefault,
 		Doc: "The file in the configuration directory that has the `ssl.client.*` keys. If it is missing, they are " +
 			"read from the site files.",
-	}, value.Text)
+	}, conffile.Text)
 	requireClientCert = newKey(httpsKeys, Key{
 		Name: "hadoop.ssl.require.client.cert", Default: "false", File: CoreDefault,
 		Doc: "`true`: this node presents the certificate of `ssl.client.keystore.location` to nodes that ask for one.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	hostnameVerifier = newKey(httpsKeys, Key{
 		Name: "hadoop.ssl.hostname.verifier", Default: "DEFAULT", File: CoreDefault, ReadLater: true,
 		Doc: "How the host name in another node's certificate is verified: `DEFAULT`, `DEFAULT_AND_LOCALHOST`, " +
 			"`STRICT`, `STRICT_IE6` or `ALLOW_ALL`.",
-	}, value.OneOf("DEFAULT", "DEFAULT_AND_LOCALHOST", "STRICT", "STRICT_IE6", "ALLOW_ALL"))
+	}, conffile.OneOf("DEFAULT", "DEFAULT_AND_LOCALHOST", "STRICT", "STRICT_IE6", "ALLOW_ALL"))
 )
 
 // An HTTPPolicy is a value of dfs.http.policy, which selects HTTP, HTTPS, or both.
@@ -180,7 +180,7 @@ func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 type tlsVersions struct{ min, max uint16 }
 
 func parseProtocols(text string) (tlsVersions, error) {
-	names := value.ParseStringSet(text)
+	names := conffile.ParseStringSet(text)
 	has12 := slices.Contains(names, "TLSv1.2")
 	has13 := slices.Contains(names, "TLSv1.3")
 	switch {

@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gojn/internal/base/compat"
+	"gojn/internal/config/conffile"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/config/sitexml"
 )
 
 var releases = map[string]compat.Release{"2.7.7": compat.Hadoop27, "3.4.2": compat.Hadoop34}
@@ -69,7 +69,7 @@ func dump(t *testing.T, release compat.Release) []string {
 	o.System = map[string]string{"user.name": "hdfs"}
 	c, err := hadoopconf.Load(o)
 	if err != nil {
-		var load *sitexml.Error
+		var load *conffile.Error
 		if !errors.As(err, &load) || load.File == "" {
 			t.Errorf("error without a file: %v", err)
 		}

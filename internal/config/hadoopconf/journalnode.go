@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"gojn/internal/base/compat"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // A JournalNode holds the parsed settings of a JournalNode. It must not be modified.
@@ -54,7 +54,7 @@ type JournalNode struct {
 }
 
 // SocketAddress is a host and a port.
-type SocketAddress = value.SocketAddress
+type SocketAddress = conffile.SocketAddress
 
 // A Setting is a key and its value, together with the place where the value was set.
 type Setting struct {

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/config/conffile"
 	"gojn/internal/config/krb5conf"
-	"gojn/internal/config/value"
 )
 
 var kerberosKeys = &section{title: "Kerberos"}
@@ -19,17 +19,17 @@ var (
 		Name: "hadoop.security.authentication", Default: "simple", File: CoreDefault,
 		Doc: "`kerberos`: clients need a ticket. `simple`: the node trusts the user name that they send. `-D` cannot " +
 			"disable Kerberos if a site file enables it.",
-	}, value.WithMessage(value.OneOf("simple", "kerberos"),
+	}, conffile.WithMessage(conffile.OneOf("simple", "kerberos"),
 		"Invalid attribute value for hadoop.security.authentication of %s"))
 	journalNodePrincipal = newKey(kerberosKeys, Key{
 		Name: "dfs.journalnode.kerberos.principal", File: HDFSDefault,
 		Doc: "This node's principal, as in `jn/_HOST@EXAMPLE.COM`. `_HOST` is the host of " +
 			"`dfs.journalnode.rpc-address`. Required with Kerberos.",
-	}, value.Text)
+	}, conffile.Text)
 	journalNodeKeytab = newKey(kerberosKeys, Key{
 		Name: "dfs.journalnode.keytab.file", File: HDFSDefault,
 		Doc: "Keytab with the key of this principal. Required with Kerberos.",
-	}, value.Text)
+	}, conffile.Text)
 	rpcProtection = newKey(kerberosKeys, Key{
 		Name: "hadoop.rpc.protection", Default: "authentication", File: CoreDefault,
 		Doc: "Protection of RPC messages: `authentication` (none), `integrity` (signed) or `privacy` (encrypted). " +
@@ -39,11 +39,11 @@ var (
 		Name: "hadoop.security.saslproperties.resolver.class",
 		Doc: "`" + defaultResolver + "`, which changes nothing, or `" + portResolver + "`, which reads " +
 			"`ingress.port.sasl.configured.ports` and `ingress.port.sasl.prop.<port>`. Other classes are not supported.",
-	}, value.Text)
+	}, conffile.Text)
 	resolverPorts = newKey(kerberosKeys, Key{
 		Name: "ingress.port.sasl.configured.ports",
 		Doc:  "Ports that have their own protection level, separated by commas.",
-	}, value.Text)
+	}, conffile.Text)
 	portProtection = newKey(kerberosKeys, Key{
 		Name: "ingress.port.sasl.prop.<port>", Default: "privacy",
 		Doc: "Overrides `hadoop.rpc.protection` if the RPC port is one of these ports.",
@@ -52,43 +52,43 @@ var (
 		Name: "dfs.namenode.kerberos.principal",
 		Doc: "The NameNodes' principal, as in `nn/_HOST@EXAMPLE.COM`. It may fetch edits. With " +
 			"`hadoop.security.authorization` no other principal may write journals.",
-	}, value.Text)
+	}, conffile.Text)
 	perNameNodePrincipal = newKey(kerberosKeys, Key{
 		Name: "dfs.namenode.kerberos.principal.<nameservice>.<namenode>",
 		Doc:  "The same for one NameNode, or without `.<namenode>` for one nameservice, but only to fetch edits.",
-	}, value.Text)
+	}, conffile.Text)
 	nameNodeAddress = newKey(kerberosKeys, Key{
 		Name: "dfs.namenode.rpc-address",
 		Doc: "Its host replaces `_HOST` in the principal of a NameNode that fetches edits. The default is the host " +
 			"of `fs.defaultFS`.",
-	}, value.Text)
+	}, conffile.Text)
 	perNameNodeAddress = newKey(kerberosKeys, Key{
 		Name: "dfs.namenode.rpc-address.<nameservice>.<namenode>",
 		Doc:  "The same for one NameNode, or without `.<namenode>` for a nameservice that has only one.",
-	}, value.Text)
+	}, conffile.Text)
 	defaultFS = newKey(kerberosKeys, Key{
 		Name: "fs.defaultFS", Default: "file:///", File: CoreDefault,
 		Doc: "See `dfs.namenode.rpc-address`.",
-	}, value.Text)
+	}, conffile.Text)
 	krb5Realm = newKey(kerberosKeys, Key{
 		Name: "java.security.krb5.realm",
 		Doc: "Overrides the default realm of krb5.conf. It is a JVM property, set with `-D`, and requires the next " +
 			"one.",
-	}, value.Text)
+	}, conffile.Text)
 	krb5KDCs = newKey(kerberosKeys, Key{
 		Name: "java.security.krb5.kdc",
 		Doc:  "The hosts of its KDCs, separated by colons.",
-	}, value.Text)
+	}, conffile.Text)
 	authToLocal = newKey(kerberosKeys, Key{
 		Name: "hadoop.security.auth_to_local",
 		Doc: "Rules that map principals to user names. Without rules `nn/host@REALM` is the user `nn` if REALM is " +
 			"the default realm of krb5.conf.",
-	}, value.Text)
+	}, conffile.Text)
 	authToLocalMechanism = newKey(kerberosKeys, Key{
 		Name: "hadoop.security.auth_to_local.mechanism", Default: "hadoop", File: CoreDefault, In27: NotIn27,
 		Default27: "mit", ByRelease: true,
 		Doc: "A principal that no rule maps to a simple name is rejected (`hadoop`) or used as the user name (`mit`).",
-	}, value.OneOf("hadoop", "mit"))
+	}, conffile.OneOf("hadoop", "mit"))
 )
 
 // Security holds the authentication settings. Without Kerberos, only AdminsOnly, Administrators, and Web can be set.
@@ -217,7 +217,7 @@ func (r *reader) nameNodes() []NameNode {
 			n := NameNode{Principal: r.principal(principalKey).Value}
 			addressKey := r.mostSpecificKey(nameNodeAddress, perNameNodeAddress, nameservice, id)
 			rpcAddress := cmp.Or(addressKey.read(r), defaultFS.read(r))
-			if a, err := value.ParseSocketAddress(rpcAddress, 0); err == nil {
+			if a, err := conffile.ParseSocketAddress(rpcAddress, 0); err == nil {
 				n.Host = a.Host
 			}
 			if n.Principal != "" && !slices.Contains(nodes, n) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 const ldapPrefix = "hadoop.security.group.mapping.ldap"
@@ -19,7 +19,7 @@ var ldapKeys = &section{title: "Groups from LDAP",
 	intro: "These keys, and the files that they name, are read only if an ACL names a group."}
 
 // ldapKey declares a key whose full name is ldapPrefix followed by k.Name.
-func ldapKey[T any](k Key, f value.Format[T]) typedKey[T] {
+func ldapKey[T any](k Key, f conffile.Format[T]) typedKey[T] {
 	k.Name = ldapPrefix + k.Name
 	return newKey(ldapKeys, k, f)
 }
@@ -29,39 +29,39 @@ var (
 		Name: ".url",
 		Doc: "The servers, as in `ldap://dc1.example.com,ldaps://dc2.example.com:3269`. A URL must name its host. " +
 			"Required.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapSSL = ldapKey(Key{
 		Name: ".ssl", Default: "false", File: CoreDefault,
 		Doc: "`true`: every URL uses LDAPS, with the following stores.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	ldapStore = ldapKey(Key{
 		Name: ".ssl.<store>",
 		Doc: "`truststore` has the CA certificates for the LDAP servers. The default is the JVM option " +
 			"`-Djavax.net.ssl.trustStore`, or else the system's CA certificates. `keystore` may have a client " +
 			"certificate.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapStorePassword = ldapKey(Key{
 		Name: ".ssl.<store>.password",
 		Doc:  "The store's password. The same key with `.file` names a file that has it.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 
 	ldapBindUser = ldapKey(Key{
 		Name: ".bind.user",
 		Doc:  "The bind user. If unset, the bind is anonymous.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 	ldapPassword = ldapKey(Key{
 		Name: ".bind.password",
 		Doc: "This user's password. The providers in `hadoop.security.credential.provider.path` are searched for " +
 			"this key first.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 	ldapPasswordAlias = ldapKey(Key{
 		Name: ".bind.password.alias", In27: NotIn27,
 		Doc: "The password's alias in a credential provider.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapPasswordFile = ldapKey(Key{
 		Name: ".bind.password.file",
 		Doc:  "A file with the password, which is read if no other key gives one.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapBindUsers = ldapKey(Key{
 		Name: ".bind.users", In27: NotIn27,
 		Doc: "Aliases of several bind users, which are tried in turn when authentication fails.",
@@ -69,29 +69,29 @@ var (
 	_ = ldapKey(Key{
 		Name: ".bind.users.<name>.bind.*", In27: NotIn27,
 		Doc: "`user`, `password`, `password.alias` and `password.file` of each of these users.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 
 	ldapBase = ldapKey(Key{
 		Name: ".base",
 		Doc:  "The search base for users and groups.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapUserBase = ldapKey(Key{
 		Name: ".userbase", In27: NotIn27,
 		Doc: "The search base for users only.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapGroupBase = ldapKey(Key{
 		Name: ".groupbase", In27: NotIn27,
 		Doc: "The search base for groups only.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapUserFilter = ldapKey(Key{
 		Name: ".search.filter.user", Default: "(&(objectClass=user)(sAMAccountName={0}))", File: CoreDefault,
 		Doc: "The filter that finds a user, with `{0}` for the name.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapGroupFilter = ldapKey(Key{
 		Name: ".search.filter.group", Default: "(objectClass=group)", File: CoreDefault,
 		Doc: "The filter that finds groups. Groups are POSIX groups if it contains `posixGroup` and the users' " +
 			"filter contains `posixAccount`.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapFilterArguments = ldapKey(Key{
 		Name: ".group.search.filter.pattern", In27: NotIn27,
 		Doc: "Attributes of the user, or `userDN`, for `{0}`, `{1}` and so on in the groups' filter. That filter " +
@@ -100,57 +100,57 @@ var (
 	ldapMember = ldapKey(Key{
 		Name: ".search.attr.member", Default: "member", File: CoreDefault,
 		Doc: "The attribute of a group that lists its members.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapMemberOf = ldapKey(Key{
 		Name: ".search.attr.memberof", In27: NotIn27,
 		Doc: "The attribute of a user that lists the groups, such as `memberOf`. It saves the second search.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapGroupName = ldapKey(Key{
 		Name: ".search.attr.group.name", Default: "cn", File: CoreDefault,
 		Doc: "The attribute that has a group's name.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapLevels = ldapKey(Key{
 		Name: ".search.group.hierarchy.levels", Default: "0", File: CoreDefault, In27: NotIn27,
 		Doc: "How many levels of nested groups are resolved. POSIX groups do not nest.",
-	}, value.Integer)
+	}, conffile.Integer)
 	ldapUID = ldapKey(Key{
 		Name: ".posix.attr.uid.name", Default: "uidNumber", File: CoreDefault,
 		Doc: "The user attribute by which a POSIX group lists its members.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapGID = ldapKey(Key{
 		Name: ".posix.attr.gid.name", Default: "gidNumber", File: CoreDefault,
 		Doc: "The attribute that has the ID of the primary POSIX group.",
-	}, value.Text)
+	}, conffile.Text)
 	ldapConversion = ldapKey(Key{
 		Name: ".conversion.rule", Default: "none", File: CoreDefault, In27: NotIn27,
 		Doc: "`to_upper` or `to_lower`: RuleBasedLdapGroupsMapping changes the case of the groups' names.",
-	}, value.Text)
+	}, conffile.Text)
 
 	ldapConnectTimeout = ldapKey(Key{
 		Name: ".connection.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
 		Doc: "Timeout in milliseconds for the connection, the TLS handshake and the bind. 0 or less: five minutes.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	ldapReadTimeout = ldapKey(Key{
 		Name: ".read.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
 		Doc: "The same for each search response.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	ldapSearchTimeout = ldapKey(Key{
 		Name: ".directory.search.timeout", Default: "10000", File: CoreDefault,
 		Doc: "Server-side time limit of a search, in milliseconds. 0: none.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	ldapAttempts = ldapKey(Key{
 		Name: ".num.attempts", Default: "3", File: CoreDefault, In27: NotIn27,
 		Doc: "Total number of attempts for a lookup. Each server gets one attempt before any gets a second.",
-	}, value.Positive(value.Integer))
+	}, conffile.Positive(conffile.Integer))
 	ldapServerAttempts = ldapKey(Key{
 		Name: ".num.attempts.before.failover", Default: "3", File: CoreDefault, In27: NotIn27,
 		Doc: "Once all servers have failed, each gets this many attempts, its first included, before the next is " +
 			"asked again.",
-	}, value.Integer)
+	}, conffile.Integer)
 	ldapFactory = ldapKey(Key{
 		Name: ".ctx.factory.class", Default: "com.sun.jndi.ldap.LdapCtxFactory", In27: NotIn27, Status: Refused,
 		Doc: "Any other class is treated as [an unsupported group mapping](security.md#groups).",
-	}, value.Text)
+	}, conffile.Text)
 )
 
 // LDAP configures group lookups in an LDAP directory. It corresponds to Hadoop's LdapGroupsMapping.
@@ -338,7 +338,7 @@ func (l *ldapReader) tlsSettings(ssl bool) HTTPSClient {
 		location := readSetting(&l.reader, ldapStore.instantiate(name))
 		if ssl && location.Value != "" {
 			password := ldapStorePassword.instantiate(name)
-			file := typedKey[string]{Key{Name: password.Name + ".file"}, value.Text}
+			file := typedKey[string]{Key{Name: password.Name + ".file"}, conffile.Text}
 			return KeyStore{
 				Key:      location.Key,
 				Location: location.Value,
@@ -421,5 +421,5 @@ func (l *ldapReader) password(alias string, key, file typedKey[string]) string {
 		l.rejectInvalid(file.Name, path, "Could not read password file: "+err.Error(),
 			"check that the file exists and that the JournalNode user can read it", err)
 	}
-	return value.Trim(string(data))
+	return conffile.Trim(string(data))
 }

@@ -14,8 +14,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/osuser"
-	"gojn/internal/config/sitexml"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // A KV is a single -D setting. Source is the origin that /conf displays; if empty, it is the command line.
@@ -209,7 +208,7 @@ func (c *Configuration) addFile(path, name string) (found bool, err error) {
 	if _, err := c.options.ReadFile(path); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	file := sitexml.Reader{Dir: c.options.ConfDir, ReadFile: c.options.ReadFile, Warn: c.warn}
+	file := conffile.Reader{Dir: c.options.ConfDir, ReadFile: c.options.ReadFile, Warn: c.warn}
 	properties, err := file.Read(path)
 	for _, p := range properties {
 		c.addProperty(p, name)
@@ -219,7 +218,7 @@ func (c *Configuration) addFile(path, name string) (found bool, err error) {
 
 // addProperty applies a property, like Configuration.loadProperty. The value is ignored if the key is already final. A
 // property can make its key final even if it has no value.
-func (c *Configuration) addProperty(p sitexml.Property, source string) {
+func (c *Configuration) addProperty(p conffile.Property, source string) {
 	key := currentName(p.Name)
 	if key == "" {
 		return
@@ -239,7 +238,7 @@ func (c *Configuration) addProperty(p sitexml.Property, source string) {
 
 // define applies a -D setting. Like Configuration.set, it overrides even a final value.
 func (c *Configuration) define(kv KV) {
-	key := value.Trim(kv.Key)
+	key := conffile.Trim(kv.Key)
 	source := cmp.Or(kv.Source, "from command line")
 	if key == "" {
 		c.warn(fmt.Sprintf("-D %s=%s is ignored: the key is empty", kv.Key, kv.Value))

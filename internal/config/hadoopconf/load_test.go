@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gojn/internal/base/compat"
+	"gojn/internal/config/conffile"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/config/sitexml"
 )
 
 // TestUnreadableFile: Load fails if a file is unreadable, empty, or too large.
@@ -156,7 +156,7 @@ func FuzzLoadXML(f *testing.F) {
 			if (err1 == nil) != (err2 == nil) || (err1 != nil && err1.Error() != err2.Error()) {
 				t.Fatalf("%v, then %v", err1, err2)
 			}
-			var load *sitexml.Error
+			var load *conffile.Error
 			if err1 != nil {
 				if !errors.As(err1, &load) || strings.Contains(err1.Error(), "\n") {
 					t.Fatalf("error %v", err1)

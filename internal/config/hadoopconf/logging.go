@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/logging"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var logKeys = &section{
@@ -24,37 +24,37 @@ var (
 		Name: "gojn.log.format",
 		Doc: "`text`: `time= level= msg=` and details. `json`: an object on each line. `hadoop`: the layout of " +
 			"Hadoop's log4j.properties. The default is `hadoop` for a file, and otherwise `text`.",
-	}, value.OneOf(string(logging.Text), string(logging.JSON), string(logging.Hadoop)))
+	}, conffile.OneOf(string(logging.Text), string(logging.JSON), string(logging.Hadoop)))
 	rootLogger = newKey(logKeys, Key{
 		Name: "hadoop.root.logger", Default: "INFO,console", ReadLater: true,
 		Doc: "Log level and appender. `console`: standard error. `RFA`: a file that is rotated by size. `DRFA`: a " +
 			"file that is rotated daily.",
-	}, value.New(parseRootLogger, "set a level and an appender (console, RFA or DRFA), as in INFO,RFA"))
+	}, conffile.NewFormat(parseRootLogger, "set a level and an appender (console, RFA or DRFA), as in INFO,RFA"))
 	logDir = newKey(logKeys, Key{
 		Name: "hadoop.log.dir",
 		Doc:  "Directory of the log file. The default is `HADOOP_LOG_DIR`, or else `HADOOP_HOME`/logs.",
-	}, value.Text)
+	}, conffile.Text)
 	logFile = newKey(logKeys, Key{
 		Name: "hadoop.log.file",
 		Doc:  "Name of the log file. The default is hadoop-USER-journalnode-HOST.log.",
-	}, value.Text)
+	}, conffile.Text)
 	logFileSize = newKey(logKeys, Key{
 		Name: "hadoop.log.maxfilesize", Default: "256MB", ReadLater: true,
 		Doc: "`RFA`: the size at which the file is rotated, in bytes or with KB, MB or GB.",
-	}, value.Positive(value.FileSize))
+	}, conffile.Positive(conffile.FileSize))
 	logBackups = newKey(logKeys, Key{
 		Name: "hadoop.log.maxbackupindex", Default: "20", ReadLater: true,
 		Doc: "`RFA`: how many rotated files are kept.",
-	}, value.Integer)
+	}, conffile.Integer)
 	logsServed = newKey(logKeys, Key{
 		Name: "hadoop.http.logs.enabled", Default: "true", File: CoreDefault, In27: NotIn27,
 		Doc: "`/logs` serves the log directory. With `hadoop.security.authorization`, only administrators have " +
 			"access.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	logAliases = newKey(logKeys, Key{
 		Name: "hadoop.jetty.logs.serve.aliases", Default: "true", File: CoreDefault,
 		Doc: "`/logs` follows symbolic links to files in the same directory.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 )
 
 // Log configures the node's log and the /logs endpoint.
@@ -143,7 +143,7 @@ type levelAndAppender struct {
 func parseRootLogger(s string) (l levelAndAppender, err error) {
 	parts := strings.Split(s, ",")
 	for i := range parts {
-		parts[i] = value.Trim(parts[i])
+		parts[i] = conffile.Trim(parts[i])
 	}
 	l.level, err = logging.ParseLevel(parts[0])
 	if err != nil {
@@ -151,7 +151,7 @@ func parseRootLogger(s string) (l levelAndAppender, err error) {
 	}
 	known := slices.IndexFunc(parts, func(p string) bool { return p == console || p == rollingFile || p == dailyFile })
 	if known < 1 {
-		return l, value.DefaultError("no supported appender is listed")
+		return l, conffile.DefaultError("no supported appender is listed")
 	}
 	l.appender = parts[known]
 	return l, nil

@@ -2,7 +2,7 @@ package hadoopconf
 
 import (
 	"gojn/internal/base/logging"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var monitoringKeys = &section{title: "Monitoring"}
@@ -16,18 +16,18 @@ var (
 		Doc: "`true`: the log [follows log4j.properties](log.md#by-log4jproperties), and metrics go to [the sinks of " +
 			"hadoop-metrics2.properties](exporters.md#sinks). Otherwise the node warns of what it ignores in these " +
 			"files.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	jmxExporter = newKey(monitoringKeys, Key{
 		Name: "gojn.jmx.exporter",
 		Doc: "`[HOST:]PORT:RULES`: serve that port [as jmx_exporter's agent " +
 			"does](exporters.md#in-place-of-jmx_exporter) with the file RULES. It takes the place of that agent's " +
 			"`-javaagent` option.",
-	}, value.Text)
+	}, conffile.Text)
 	jmxExporterVersion = newKey(monitoringKeys, Key{
 		Name: "gojn.jmx.exporter.version",
 		Doc: "The agent's version, such as 0.20.0, because 0.x and 1.x name metrics differently. The default is the " +
 			"version of the `-javaagent` jar, or else 1.x.",
-	}, value.Text)
+	}, conffile.Text)
 )
 
 // Monitoring configures gojn's replacements for the Java JournalNode's monitoring agents and log appenders.

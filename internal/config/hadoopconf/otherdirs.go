@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"gojn/internal/base/compat"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // An OtherDir is a directory in which older releases of the Java JournalNode would store a journal that gojn, given the
@@ -30,7 +30,7 @@ func (r *reader) otherDirs(j *JournalNode) []OtherDir {
 	before29, since29 := j.EditsDir, j.EditsDir
 	if r.coreEditsDir != nil {
 		text, _ := r.substitute(r.coreEditsDir.Value) // on an error, the Java JournalNode could not have started
-		before29 = value.Trim(text)
+		before29 = conffile.Trim(text)
 		since29 = editsDir.Default
 	}
 	dirs := []OtherDir{{Dir: before29, Releases: "2.7 or 2.8"}, {Dir: since29, Releases: "2.9 to 3.0.2"}}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // These are the supported values of hadoop.security.saslproperties.resolver.class.
@@ -16,7 +16,7 @@ const (
 	portResolver    = "org.apache.hadoop.security.IngressPortBasedResolver"
 )
 
-var protectionLevels = value.New(parseProtection, "set authentication, integrity or privacy, or several separated by commas")
+var protectionLevels = conffile.NewFormat(parseProtection, "set authentication, integrity or privacy, or several separated by commas")
 
 // protectionStrength returns the rank of a SASL protection level, where higher is stronger, or -1 if the level is
 // unknown.
@@ -27,7 +27,7 @@ func protectionStrength(level string) int {
 // parseProtection parses a list of SASL protection levels, like SaslPropertiesResolver.setConf. It rejects an empty
 // list, with which the Java JournalNode starts but no client can connect.
 func parseProtection(text string) ([]string, error) {
-	levels := value.ParseStrings(strings.ToLower(text))
+	levels := conffile.ParseStrings(strings.ToLower(text))
 	if len(levels) == 0 || slices.ContainsFunc(levels, func(level string) bool { return protectionStrength(level) < 0 }) {
 		return nil, errors.New("not a list of protection levels")
 	}
@@ -65,7 +65,7 @@ func (r *reader) rpcPortProtectionKey() typedKey[[]string] {
 	case "", defaultResolver:
 	case portResolver:
 		ports := resolverPorts.read(r)
-		for _, text := range value.ParseStrings(ports) {
+		for _, text := range conffile.ParseStrings(ports) {
 			switch port, err := strconv.Atoi(text); {
 			case err != nil && text != "":
 				r.rejectInvalid(resolverPorts.Name, ports, "'"+text+"' is not a port", "set port numbers, separated by commas", err)

@@ -8,7 +8,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // A reader parses the values of a Configuration. It accumulates errors and warnings so that all of them can be reported
@@ -23,11 +23,11 @@ type reader struct {
 // A typedKey is a Key with a parser that converts its value to a T.
 type typedKey[T any] struct {
 	Key
-	value.Format[T]
+	conffile.Format[T]
 }
 
 // newKey declares a key in section s, much as flag.Int declares a flag. The status defaults to Obeyed.
-func newKey[T any](s *section, k Key, f value.Format[T]) typedKey[T] {
+func newKey[T any](s *section, k Key, f conffile.Format[T]) typedKey[T] {
 	if k.Status == "" {
 		k.Status = Obeyed
 	}
@@ -51,7 +51,7 @@ func (k typedKey[T]) read(r *reader) T {
 		return v
 	}
 	unknownToRelease := compat.Hadoop2Keys.In(r.release) && k.In27 == NotIn27
-	_, isDefaultError := errors.AsType[value.DefaultError](err)
+	_, isDefaultError := errors.AsType[conffile.DefaultError](err)
 	if k.ReadLater || unknownToRelease || isDefaultError {
 		r.warnDefault(k.Key, err.Error(), k.Remedy)
 	} else {

@@ -3,7 +3,7 @@ package hadoopconf
 import (
 	"time"
 
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var rpcKeys = &section{title: "RPC port"}
@@ -12,59 +12,59 @@ var (
 	rpcAddress = newKey(rpcKeys, Key{
 		Name: "dfs.journalnode.rpc-address", Default: "0.0.0.0:8485", File: HDFSDefault,
 		Doc: "The RPC address. Without a port, any free port is used.",
-	}, value.Address(0))
+	}, conffile.Address(0))
 	rpcBindHost = newKey(rpcKeys, Key{
 		Name: "dfs.journalnode.rpc-bind-host", File: HDFSDefault, In27: NotIn27,
 		Doc: "The bind address, if it differs.",
-	}, value.BindHost)
+	}, conffile.BindHost)
 	handlerCount = newKey(rpcKeys, Key{
 		Name: "dfs.journalnode.handler.count", Default: "5", File: HDFSDefault, In27: NotIn27,
 		Doc: "Maximum number of concurrent calls for each journal.",
-	}, value.Positive(value.Integer))
+	}, conffile.Positive(conffile.Integer))
 	maxDataLength = newKey(rpcKeys, Key{
 		Name: "ipc.maximum.data.length", Default: "134217728", File: CoreDefault,
 		Doc: "Maximum request size in bytes. A larger request closes the connection.",
-	}, value.Positive(value.Integer))
+	}, conffile.Positive(conffile.Integer))
 	maxResponseSize = newKey(rpcKeys, Key{
 		Name: "ipc.server.max.response.size", Default: "1048576", File: CoreDefault, In27: CodeIn27,
 		Doc: "Responses above this size in bytes are logged.",
-	}, value.Integer)
+	}, conffile.Integer)
 	rpcListenQueue = newKey(rpcKeys, Key{
 		Name: "ipc.server.listen.queue.size", Default: "256", File: CoreDefault,
 		Doc: "Length of the port's listen queue.",
-	}, value.Integer)
+	}, conffile.Integer)
 	maxConnections = newKey(rpcKeys, Key{
 		Name: "ipc.server.max.connections", Default: "0", File: CoreDefault,
 		Doc: "Maximum number of connections. 0 or less: no limit.",
-	}, value.Integer)
+	}, conffile.Integer)
 	idleThreshold = newKey(rpcKeys, Key{
 		Name: "ipc.client.idlethreshold", Default: "4000", File: CoreDefault,
 		Doc: "Idle connections are only closed if this many connections are open.",
-	}, value.Integer)
+	}, conffile.Integer)
 	idleKillMax = newKey(rpcKeys, Key{
 		Name: "ipc.client.kill.max", Default: "10", File: CoreDefault,
 		Doc: "How many idle connections are closed at once.",
-	}, value.Integer)
+	}, conffile.Integer)
 	maxIdleTime = newKey(rpcKeys, Key{
 		Name: "ipc.client.connection.maxidletime", Default: "10000", File: CoreDefault,
 		Doc: "A connection is idle after twice this many milliseconds without a call.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	idleScanInterval = newKey(rpcKeys, Key{
 		Name: "ipc.client.connection.idle-scan-interval.ms", Default: "10000", File: CoreDefault, In27: CodeIn27,
 		Doc: "Interval between scans for idle connections, in milliseconds.",
-	}, value.Positive(value.Milliseconds))
+	}, conffile.Positive(conffile.Milliseconds))
 	logSlowRPC = newKey(rpcKeys, Key{
 		Name: "ipc.server.log.slow.rpc", Default: "false", File: CoreDefault,
 		Doc: "`true`: calls that take much longer than others are logged.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	slowRPCThreshold = newKey(rpcKeys, Key{
 		Name: "ipc.server.log.slow.rpc.threshold.ms", Default: "0", File: CoreDefault, In27: NotIn27,
 		Doc: "Minimum duration of a call that is logged as slow, in milliseconds.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	purgeInterval = newKey(rpcKeys, Key{
 		Name: "ipc.server.purge.interval", Default: "15", File: CoreDefault, In27: NotIn27,
 		Doc: "Minutes that a client may take to read a response, and that a NameNode may pause within a request.",
-	}, value.Positive(value.Duration(time.Minute)))
+	}, conffile.Positive(conffile.Duration(time.Minute)))
 )
 
 // RPCServer is the configuration of the RPC port.

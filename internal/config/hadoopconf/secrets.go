@@ -2,14 +2,12 @@ package hadoopconf
 
 import (
 	"strings"
-
-	"gojn/internal/config/credentials"
 )
 
 // A passwordReader is a reader that can also look up passwords, like Configuration.getPassword.
 type passwordReader struct {
 	reader
-	providers *credentials.Providers // nil until a password is looked up
+	providers *Providers // nil until a password is looked up
 }
 
 // providerPassword returns the named password from the first credential provider that contains it. Any error is a
@@ -17,7 +15,7 @@ type passwordReader struct {
 func (s *passwordReader) providerPassword(name string) (password string, found bool, err error) {
 	if s.providers == nil {
 		paths := providerPath.read(&s.reader)
-		s.providers, err = credentials.New(paths, credentials.Environment{
+		s.providers, err = NewProviders(paths, ProviderEnvironment{
 			Getenv:       s.env,
 			ReadFile:     s.options.ReadFile,
 			PasswordFile: providerPasswordFile.read(&s.reader),

@@ -7,9 +7,8 @@ import (
 	"strings"
 
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/credentials"
+	"gojn/internal/config/conffile"
 	"gojn/internal/config/keystore"
-	"gojn/internal/config/value"
 )
 
 var sslFileKeys = &section{title: "Keys of ssl-server.xml and ssl-client.xml",
@@ -23,49 +22,49 @@ var (
 	_ = newKey(sslFileKeys, Key{
 		Name: "ssl.server.keystore.location",
 		Doc:  "Keystore, or PEM file, with this node's certificate and key. Required.",
-	}, value.Text)
+	}, conffile.Text)
 	_ = newKey(sslFileKeys, Key{
 		Name: "ssl.server.truststore.location",
 		Doc:  "Truststore or PEM file for verifying clients. The default is the node's keystore.",
-	}, value.Text)
+	}, conffile.Text)
 	_ = newKey(sslFileKeys, Key{
 		Name: "ssl.client.keystore.location",
 		Doc: "Keystore or PEM file with the client certificate. It is read only with " +
 			"`hadoop.ssl.require.client.cert`.",
-	}, value.Text)
+	}, conffile.Text)
 	_ = newKey(sslFileKeys, Key{
 		Name: "ssl.client.truststore.location",
 		Doc:  "Truststore or PEM file for verifying other nodes. The default is the system's CA certificates.",
-	}, value.Text)
+	}, conffile.Text)
 
-	storeLocation = typedKey[string]{Key{Name: "ssl.<store>.location"}, value.Text}
+	storeLocation = typedKey[string]{Key{Name: "ssl.<store>.location"}, conffile.Text}
 	storeType     = newKey(sslFileKeys, Key{
 		Name: "ssl.<store>.type", Default: "jks",
 		Doc: "For each of these four: `jks`, `jceks` or `pkcs12`, which are detected from the file; or `pem`, which " +
 			"only gojn supports. Others, such as `bcfks`, are not supported.",
-	}, value.Text)
+	}, conffile.Text)
 	storePassword = newKey(sslFileKeys, Key{
 		Name: "ssl.<store>.password",
 		Doc:  "Its password. A keystore of type jks or jceks needs one; other stores only if they were made with one.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 	storeKeyPassword = newKey(sslFileKeys, Key{
 		Name: "ssl.<store>.keypassword",
 		Doc:  "The key's password, if it differs.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 	storeKeyLocation = newKey(sslFileKeys, Key{
 		Name: "ssl.<store>.keylocation",
 		Doc:  "The unencrypted private key, if it is not in the certificate's PEM file. Only gojn has this setting.",
-	}, value.Text)
+	}, conffile.Text)
 
 	reloadInterval = newKey(sslFileKeys, Key{
 		Name: "ssl.<side>.stores.reload.interval", Default: "10000",
 		Doc: "For `server` and `client`: how often the stores are checked for changes, in milliseconds. 0 or less: " +
 			"never.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	trustReloadInterval = newKey(sslFileKeys, Key{
 		Name: "ssl.client.truststore.reload.interval",
 		Doc:  "The same for the client's truststore alone.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 
 	includeCiphers = newKey(sslFileKeys, Key{
 		Name: "ssl.server.include.cipher.list",
@@ -81,22 +80,22 @@ var (
 		Doc: "Credential providers made by `hadoop credential create`: `jceks://file/PATH` or " +
 			"`localjceks://file/PATH`. Passwords are looked up there first, by the names of their keys. Other kinds " +
 			"are not supported.",
-	}, value.List)
+	}, conffile.List)
 	clearTextFallback = newKey(sslFileKeys, Key{
 		Name: "hadoop.security.credential.clear-text-fallback", Default: "true",
 		Doc: "`false`: passwords in these files are ignored.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	providerPasswordFile = newKey(sslFileKeys, Key{
 		Name: "hadoop.security.credstore.java-keystore-provider.password-file",
 		Doc: "File with the password of these stores, in the configuration directory or by its path. The environment " +
 			"variable `HADOOP_CREDSTORE_PASSWORD` overrides it. The default password is `none`.",
-	}, value.Text)
+	}, conffile.Text)
 )
 
 // cipherPatterns parses a list of cipher suite patterns into one regular expression that must match an entire name. An
 // empty list yields nil.
-var cipherPatterns = value.New(func(s string) (*regexp.Regexp, error) {
-	entries := value.ParseStringSet(s)
+var cipherPatterns = conffile.NewFormat(func(s string) (*regexp.Regexp, error) {
+	entries := conffile.ParseStringSet(s)
 	if len(entries) == 0 {
 		return nil, nil
 	}
@@ -237,6 +236,6 @@ func (f *sslFile) rejectProvider(err error) {
 		return
 	}
 	value, _, _ := f.Trimmed(providerPath.Name)
-	remedy := "check the file and its password, which comes from " + credentials.PasswordVariable + " or " + providerPasswordFile.Name
+	remedy := "check the file and its password, which comes from " + PasswordVariable + " or " + providerPasswordFile.Name
 	f.rejectInvalid(providerPath.Name, value, err.Error(), remedy, err)
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var cacheAndSyncKeys = &section{title: "Edits cache and JournalNode sync"}
@@ -18,80 +18,80 @@ var (
 		Name: "dfs.ha.tail-edits.in-progress", Default: "false", File: HDFSDefault, In27: NotIn27,
 		Doc: "`true`: the newest edits stay in memory, for standby and observer NameNodes that tail in-progress " +
 			"edits.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	cacheBytes = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.journalnode.edit-cache-size.bytes", File: HDFSDefault, In27: NotIn27, ReadLater: true,
 		Doc: "Size of the edits cache in bytes, for all journals together (in Java: for each journal). See " +
 			"[Operations](operations.md#the-size-of-the-edits-cache).",
-	}, value.Positive(value.New(value.ParseLong, value.Integer.Remedy)))
+	}, conffile.Positive(conffile.NewFormat(conffile.ParseLong, conffile.Integer.Remedy)))
 	cacheFraction = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.journalnode.edit-cache-size.fraction", Default: "0.5f", File: HDFSDefault, In27: NotIn27,
 		ReadLater: true,
 		Doc:       "Without the key above, the cache has this fraction of 64 MiB (in Java: of the heap).",
-	}, value.New(parseFraction, "set a number between 0 and 1"))
+	}, conffile.NewFormat(parseFraction, "set a number between 0 and 1"))
 
 	imageTransferBandwidth = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.image.transfer.bandwidthPerSec", Default: "52428800", File: HDFSDefault, Default27: "0",
 		ByRelease: true, ReadLater: true,
 		Doc: "Bandwidth limit of each `/getJournal` response, in bytes per second. 0 or less: no limit.",
-	}, value.BytesPerSecond)
+	}, conffile.BytesPerSecond)
 	imageTransferTimeout = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.image.transfer.timeout", Default: "60000", File: HDFSDefault, ReadLater: true,
 		Doc: "Connect and read timeout of a download during recovery, in milliseconds. 0 or less: none.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 
 	enableSync = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.journalnode.enable.sync", Default: "true", File: HDFSDefault, In27: NotIn27, Default27: "false",
 		ByRelease: true,
 		Doc: "The node downloads missing finalized segments from the other JournalNodes. Corrupt segments are " +
 			"repaired regardless.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	syncFormat = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.journalnode.enable.sync.format", Default: "false", In27: NotIn27,
 		Doc: "`true`: an unformatted journal is formatted from another node that has edits, as in Hadoop 3.5. It " +
 			"takes part in failovers after the next roll.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	syncInterval = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.journalnode.sync.interval", Default: "120000", File: HDFSDefault, In27: NotIn27, ReadLater: true,
 		Doc: "Interval between checks for missing segments, in milliseconds.",
-	}, value.Positive(value.Milliseconds))
+	}, conffile.Positive(conffile.Milliseconds))
 	syncTimeout = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.edit.log.transfer.timeout", Default: "30000", File: HDFSDefault, In27: NotIn27, ReadLater: true,
 		Doc: "Connect and read timeout of these downloads, in milliseconds. 0 or less: none.",
-	}, value.Milliseconds)
+	}, conffile.Milliseconds)
 	syncBandwidth = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.edit.log.transfer.bandwidthPerSec", Default: "0", File: HDFSDefault, In27: NotIn27, ReadLater: true,
 		Doc: "Total bandwidth limit of these downloads, in bytes per second. 0 or less: no limit.",
-	}, value.BytesPerSecond)
+	}, conffile.BytesPerSecond)
 
 	sharedEditsDir = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.namenode.shared.edits.dir",
 		Doc:  "The JournalNodes, with the same value as on the NameNodes: `qjournal://jn1:8485;jn2:8485;jn3:8485/ns1`.",
-	}, value.Text)
+	}, conffile.Text)
 	nameserviceSharedEditsDir = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.namenode.shared.edits.dir.<nameservice>",
 		Doc: "Overrides the key above for one nameservice. Until a NameNode connects, the node applies this key to " +
 			"the journal whose name ends the URI.",
-	}, value.Text)
+	}, conffile.Text)
 	_ = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.namenode.shared.edits.dir.<nameservice>.<namenode>",
 		Doc: "The same for one NameNode. It overrides both keys above if all NameNodes of the nameservice have the " +
 			"same value.",
-	}, value.Text)
+	}, conffile.Text)
 	nameNodeIDs = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.ha.namenodes.<nameservice>",
 		Doc:  "The NameNodes of a nameservice.",
-	}, value.List)
+	}, conffile.List)
 	resolveNames = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.namenode.edits.qjournals.resolution-enabled", Default: "false", File: HDFSDefault, In27: NotIn27,
 		Doc: "`true`: a host in `dfs.namenode.shared.edits.dir` stands for as many nodes as it has addresses (IPv4, " +
 			"if there are any).",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	resolver = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.namenode.edits.qjournals.resolver.impl", File: HDFSDefault, In27: NotIn27,
 		Doc: "The class that resolves them. With any except `" + DNSResolver + "` the other nodes are unknown, with " +
 			"a warning.",
-	}, value.Text)
+	}, conffile.Text)
 )
 
 // DNSResolver is the Java class name of the only host name resolver that gojn supports.
@@ -144,7 +144,7 @@ func (c EditsCache) MaxBytes(memory int64) int64 {
 
 // parseFraction parses a Java float, such as 0.5f, that must lie strictly between 0 and 1.
 func parseFraction(s string) (float64, error) {
-	f, err := strconv.ParseFloat(strings.TrimRight(value.Trim(s), "fFdD"), 64)
+	f, err := strconv.ParseFloat(strings.TrimRight(conffile.Trim(s), "fFdD"), 64)
 	if err != nil {
 		return 0, errors.New("not a number")
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // unsupportedKeys lists the keys that the Java JournalNode supports but gojn ignores with a warning.
@@ -102,7 +102,7 @@ func (r *reader) warnUnsupported(rpcPort int) {
 			k.Name = p.Key
 			// With Kerberos, gojn provides the equivalent of Hadoop's authentication filter, so a value that names only
 			// that filter needs no warning.
-			isObeyed := r.secure && value.Trim(p.Value) == authenticationFilter
+			isObeyed := r.secure && conffile.Trim(p.Value) == authenticationFilter
 			if r.isChanged(k) && !isObeyed {
 				r.warn(k, unsupported.JavaKeys.Sprintf("ignored: %s", strings.TrimSuffix(reason, ".")))
 			}

@@ -8,7 +8,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/unsupported"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 var httpAuthKeys = &section{title: "HTTP authentication"}
@@ -21,85 +21,85 @@ var (
 			"`hadoop.http.authentication.multi-scheme-auth-handler`. " +
 			"`simple`: the node trusts the `user.name` in the URL. Before release 3.3 it needs " +
 			"`AuthenticationFilterInitializer` in `hadoop.http.filter.initializers`.",
-	}, value.Text)
+	}, conffile.Text)
 	httpAuthSchemes = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.multi-scheme-auth-handler.schemes",
 		Doc: "With `multi-scheme`: the schemes, separated by commas. `Negotiate` must be one of them; the others are " +
 			"not offered.",
-	}, value.Text)
+	}, conffile.Text)
 	negotiateHandler = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.multi-scheme-auth-handler.schemes.negotiate.handler",
 		Doc:  "With `multi-scheme`: `kerberos`, or Knox's handler.",
-	}, value.Text)
+	}, conffile.Text)
 	anonymousAllowed = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.simple.anonymous.allowed", Default: "true", File: CoreDefault,
 		Doc: "With `simple`: requests without `user.name` are served.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	getJournalNeedsTicket = newKey(httpAuthKeys, Key{
 		Name: "gojn.getjournal.needs-ticket", Default: "auto", In27: NotIn27,
 		Doc: "Whether `/getJournal` needs a ticket with `simple`. `auto`: if NameNodes [can get " +
 			"one](security.md#the-http-port), and always before release 3.3. `true`: always. `false`: never, so that " +
 			"anyone who adds `user.name=hdfs` to the URL gets the edits, as with the Java JournalNode since 3.3.",
-	}, value.OneOf(string(TicketAuto), string(TicketAlways), string(TicketNever)))
+	}, conffile.OneOf(string(TicketAuto), string(TicketAlways), string(TicketNever)))
 	httpPrincipal = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.kerberos.principal", Default: "HTTP/_HOST@LOCALHOST", File: CoreDefault,
 		Doc: "The principal of the HTTP port, as in `HTTP/_HOST@EXAMPLE.COM`, or `*` for all HTTP principals of the " +
 			"keytab. The default is not used.",
-	}, value.Text)
+	}, conffile.Text)
 	spnegoPrincipal = newKey(httpAuthKeys, Key{
 		Name: "dfs.journalnode.kerberos.internal.spnego.principal", File: HDFSDefault,
 		Doc: "The same, if the key above is not set or the release is before 3.3.",
-	}, value.Text)
+	}, conffile.Text)
 	webPrincipal = newKey(httpAuthKeys, Key{
 		Name: "dfs.web.authentication.kerberos.principal",
 		Doc:  "The same, if neither is set.",
-	}, value.Text)
+	}, conffile.Text)
 	httpKeytab = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.kerberos.keytab", Default: "${user.home}/hadoop.keytab", File: CoreDefault,
 		Doc: "Keytab with the key of this principal. The default is not used.",
-	}, value.Text)
+	}, conffile.Text)
 	webKeytab = newKey(httpAuthKeys, Key{
 		Name: "dfs.web.authentication.kerberos.keytab",
 		Doc: "The same, if the key above is not set or the release is before 3.3. Without it " +
 			"`dfs.journalnode.keytab.file` is used.",
-	}, value.Text)
+	}, conffile.Text)
 	secretFile = newKey(httpAuthKeys, Key{
 		Name:    "hadoop.http.authentication.signature.secret.file",
 		Default: "${user.home}/hadoop-http-auth-signature-secret", File: CoreDefault,
 		Doc: "File with the secret that signs cookies, for services that share them. If unset, the node generates a " +
 			"secret at each startup.",
-	}, value.Text)
+	}, conffile.Text)
 	cookieValidity = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.token.validity", Default: "36000", File: CoreDefault,
 		Doc: "Seconds for which a cookie is valid.",
-	}, value.Duration(time.Second))
+	}, conffile.Duration(time.Second))
 	cookieDomain = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.cookie.domain", File: CoreDefault,
 		Doc: "The cookie's domain. If unset, the cookie is valid only for this host.",
-	}, value.Text)
+	}, conffile.Text)
 	cookiePersistent = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.authentication.cookie.persistent", Default: "false", In27: NotIn27,
 		Doc: "`true`: browsers keep the cookie after they are closed.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	requiresAdmin = newKey(httpAuthKeys, Key{
 		Name: "hadoop.security.instrumentation.requires.admin", Default: "false", File: CoreDefault,
 		Doc: "`true`: only administrators see `/jmx`, `/prom`, `/metrics`, `/segments`, `/conf` and `/stacks`. Needs " +
 			"`hadoop.security.authorization`.",
-	}, value.Boolean)
+	}, conffile.Boolean)
 	administrators = newKey(httpAuthKeys, Key{
 		Name: "dfs.cluster.administrators", File: HDFSDefault,
 		Doc: "The admin ACL, which guards `/logs` and `/logLevel` if authorization is enabled: `user1,user2 " +
 			"group1,group2`, or `*` for everyone.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 	staticUser = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.staticuser.user", Default: "dr.who", File: CoreDefault,
 		Doc: "Without Kerberos and before release 3.3: the user of a request [without a " +
 			"name](security.md#the-http-port).",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 	oldStaticUser = newKey(httpAuthKeys, Key{
 		Name: "dfs.web.ugi",
 		Doc:  "Its part before the first comma replaces the key above.",
-	}, value.Verbatim)
+	}, conffile.Verbatim)
 )
 
 // WebAuthentication configures how HTTP clients authenticate.
@@ -203,7 +203,7 @@ func (r *reader) webHandler() string {
 // handlerOfNegotiate returns the handler that a multi-scheme configuration assigns to Negotiate, the only scheme that
 // NameNodes use. That handler determines the token type in cookies. See MultiSchemeAuthenticationHandler.init.
 func (r *reader) handlerOfNegotiate() string {
-	schemes := slices.DeleteFunc(value.ParseStrings(httpAuthSchemes.read(r)), func(s string) bool { return s == "" })
+	schemes := slices.DeleteFunc(conffile.ParseStrings(httpAuthSchemes.read(r)), func(s string) bool { return s == "" })
 	others := slices.DeleteFunc(slices.Clone(schemes), func(s string) bool { return strings.EqualFold(s, "Negotiate") })
 	handler := r.handlerOf(negotiateHandler)
 	switch {

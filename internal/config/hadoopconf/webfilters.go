@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/compat"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 const filterInitializers = "hadoop.http.filter.initializers"
@@ -25,7 +25,7 @@ const (
 // requests as anonymous.
 func (r *reader) webWithoutKerberos() (w WebAuthentication) {
 	list, _, _ := r.Trimmed(filterInitializers) // warnUnsupported reports any error
-	filters := value.ParseStrings(list)
+	filters := conffile.ParseStrings(list)
 	if compat.CommonAuthFilter.In(r.release) {
 		filters = append(filters, hdfsFilter) // as in DFSUtil.httpServerTemplateForNNAndJN
 	}

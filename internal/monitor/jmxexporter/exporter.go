@@ -15,7 +15,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"gojn/internal/base/jmx"
-	"gojn/internal/base/loglimit"
+	"gojn/internal/base/logging"
 )
 
 const (
@@ -34,7 +34,7 @@ type Exporter struct {
 
 	beans func() []jmx.Bean
 	auth  *basicAuth // nil if no authentication is required
-	log   *loglimit.Logger
+	log   *logging.Limited
 	began time.Time
 
 	// workLock is a lock that serializes CPU-intensive work. It guards the fields below.
@@ -51,7 +51,7 @@ func New(a Agent, system map[string]string, beans func() []jmx.Bean, log *slog.L
 	e = &Exporter{
 		Agent:    a,
 		beans:    beans,
-		log:      loglimit.New(log, time.Hour, 16, time.Now),
+		log:      logging.NewLimited(log, time.Hour, 16, time.Now),
 		began:    time.Now(),
 		workLock: make(chan struct{}, 1),
 	}

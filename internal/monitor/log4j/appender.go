@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/logging"
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // These are the supported appender classes.
@@ -131,8 +131,8 @@ func (f *file) logFile(appender string) logging.File {
 		}
 	case rollingFileClass:
 		var errSize, errBackups error
-		file.MaxSize, errSize = value.Positive(value.FileSize).Parse(cmp.Or(f.option(appender, "maxFileSize"), "10MB"))
-		file.MaxBackups, errBackups = value.ParseInt(cmp.Or(f.option(appender, "maxBackupIndex"), "1"))
+		file.MaxSize, errSize = conffile.Positive(conffile.FileSize).Parse(cmp.Or(f.option(appender, "maxFileSize"), "10MB"))
+		file.MaxBackups, errBackups = conffile.ParseInt(cmp.Or(f.option(appender, "maxBackupIndex"), "1"))
 		if err := cmp.Or(errSize, errBackups); err != nil {
 			f.warnf("MaxFileSize or MaxBackupIndex of the appender %s is invalid (%v): using MaxFileSize=256MB and MaxBackupIndex=20",
 				appender, err)

@@ -15,9 +15,8 @@ import (
 
 	"gojn/internal/base/logging"
 	"gojn/internal/base/unsupported"
+	"gojn/internal/config/conffile"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/config/properties"
-	"gojn/internal/config/value"
 )
 
 // These limits bound the time and memory that a large configuration file can consume.
@@ -29,7 +28,7 @@ const (
 
 // A file is a parsed log4j.properties file. Its values may refer to Java system properties as variables.
 type file struct {
-	properties.Expander
+	conffile.Expander
 	keys     []string // sorted
 	path     string
 	warnings []string
@@ -58,7 +57,7 @@ func open(o hadoopconf.Options, m hadoopconf.Monitoring) (f *file, warnings []st
 	if path == "" {
 		return nil, nil, os.ErrNotExist
 	}
-	p, warnings, err := properties.ReadFile(path, func(key string) bool { return isUsedKey(key, o, m) })
+	p, warnings, err := conffile.ReadProperties(path, func(key string) bool { return isUsedKey(key, o, m) })
 	if err != nil {
 		return nil, warnings, err
 	}
@@ -78,19 +77,19 @@ func isUsedKey(key string, o hadoopconf.Options, m hadoopconf.Monitoring) bool {
 	return strings.HasPrefix(key, "log4j.") || !overridden
 }
 
-func newFile(path string, p properties.Properties, o hadoopconf.Options, m hadoopconf.Monitoring) *file {
+func newFile(path string, p conffile.Properties, o hadoopconf.Options, m hadoopconf.Monitoring) *file {
 	system := map[string]string{}
 	maps.Copy(system, m.LogVariables)
 	maps.Copy(system, o.System)
 	return &file{
-		Expander: properties.Expander{Properties: p, System: system},
+		Expander: conffile.Expander{Properties: p, System: system},
 		keys:     slices.Sorted(maps.Keys(p)),
 		path:     path,
 	}
 }
 
 // trimmedValue returns the value of key without surrounding white space. log4j trims all values except patterns.
-func (f *file) trimmedValue(key string) string { return value.Trim(f.Value(key)) }
+func (f *file) trimmedValue(key string) string { return conffile.Trim(f.Value(key)) }
 
 func (f *file) warnf(format string, args ...any) {
 	if len(f.warnings) < maxWarnings {
@@ -132,7 +131,7 @@ type logger struct {
 func (f *file) loggers() []logger {
 	read := func(key, name string) logger {
 		level, list, _ := strings.Cut(f.Value(key), ",")
-		return logger{key, name, value.Trim(level), splitNames(list)}
+		return logger{key, name, conffile.Trim(level), splitNames(list)}
 	}
 	root := "log4j.rootLogger"
 	if _, set := f.Properties[root]; !set {
@@ -151,7 +150,7 @@ func (f *file) loggers() []logger {
 // names, which is enough to detect that the limit was exceeded.
 func splitNames(list string) (names []string) {
 	for name := range strings.SplitSeq(list, ",") {
-		name = value.Trim(name)
+		name = conffile.Trim(name)
 		if name != "" && len(names) <= maxAppenders && !slices.Contains(names, name) {
 			names = append(names, name)
 		}

@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"gojn/internal/base/logging"
+	"gojn/internal/config/conffile"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/config/properties"
 )
 
 // builtinProperties expresses in log4j's syntax how the node logs when it does not use log4j.properties. Only
 // hadoop.root.logger and the hadoop.log.* keys apply in that case.
-var builtinProperties = properties.Properties{
+var builtinProperties = conffile.Properties{
 	"hadoop.root.logger":                "INFO,console",
 	"hadoop.log.maxfilesize":            "256MB",
 	"hadoop.log.maxbackupindex":         "20",

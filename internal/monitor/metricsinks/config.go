@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"gojn/internal/base/unsupported"
+	"gojn/internal/config/conffile"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/config/properties"
 )
 
 const sinkPackage = "org.apache.hadoop.metrics2.sink."
@@ -111,13 +111,13 @@ func (c *config) chargePattern(pattern string) bool {
 
 // readConfigFile reads hadoop-metrics2-journalnode.properties or, if that does not exist, hadoop-metrics2.properties
 // (Java MetricsConfig.loadFirst).
-func readConfigFile(o hadoopconf.Options) (path string, lists properties.Lists, warnings []string, err error) {
+func readConfigFile(o hadoopconf.Options) (path string, lists conffile.Lists, warnings []string, err error) {
 	if o.ConfDir == "" {
 		return "", nil, nil, nil
 	}
 	for _, name := range []string{"hadoop-metrics2-journalnode.properties", "hadoop-metrics2.properties"} {
 		path = filepath.Join(o.ConfDir, name)
-		lists, warnings, err = properties.ReadLists(path, isUsedKey, o.SinkVariables())
+		lists, warnings, err = conffile.ReadLists(path, isUsedKey, o.SinkVariables())
 		if !errors.Is(err, fs.ErrNotExist) {
 			return path, lists, warnings, err
 		}
@@ -136,7 +136,7 @@ func isUsedKey(key string) bool {
 
 // A config is a view of the properties that share a key prefix (Java MetricsConfig).
 type config struct {
-	lists  properties.Lists
+	lists  conffile.Lists
 	parent *config
 	prefix string
 	// err describes the first invalid value. Errors in a sink's settings are stored in that sink's config. Errors in

@@ -11,7 +11,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
-	"gojn/internal/base/loglimit"
+	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -61,7 +61,7 @@ func SameMetricNames(a, b *hadoopconf.Configuration) bool {
 func (s *Sink) Run(ctx context.Context, beans func() []jmx.Bean, conf *hadoopconf.Configuration, log *slog.Logger) {
 	log = log.With("sink", s.name, "to", s.output.destination)
 	log.Info("sending metrics to a sink", "period", s.period)
-	limited := loglimit.New(log, warningInterval, 1, time.Now)
+	limited := logging.NewLimited(log, warningInterval, 1, time.Now)
 	warn := func(err error) {
 		if ctx.Err() == nil {
 			limited.Log(slog.LevelWarn, "", "cannot send metrics to a sink; the node keeps retrying", "error", err)

@@ -11,7 +11,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/cluster/peers"
+	"gojn/jnserver/peers"
 	"gojn/servlet"
 )
 

@@ -3,18 +3,18 @@ package peerwatch
 import (
 	"cmp"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // A localJournal is a point-in-time view of one journal on this node.
 type localJournal struct {
 	id             string
 	health         jnserver.JournalHealth
-	journal        *journal.Journal // nil if the journal is not open
+	journal        *jnserver.Journal // nil if the journal is not open
 	snapshot       *journal.Snapshot
 	receivingEdits bool // whether the active NameNode has a segment open here or is in the middle of a roll
 }
@@ -27,7 +27,7 @@ type localState struct {
 }
 
 func (w *Watch) localJournals() []localJournal {
-	open := map[string]*journal.Journal{}
+	open := map[string]*jnserver.Journal{}
 	for _, j := range w.cfg.Node.Journals() {
 		open[j.ID()] = j
 	}

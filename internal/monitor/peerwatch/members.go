@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/formatcopy"
 	"gojn/internal/fault"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // maxMembershipInterval is the longest interval between namespace comparisons. The first comparison runs a second after
@@ -64,7 +64,7 @@ func (w *Watch) checkMembership(ctx context.Context, last time.Duration) time.Du
 // CompareNamespace queries the peers and reports whether a majority of the nodes has a different namespace from journal
 // j. It records and logs a mismatch. The mismatch persists if the peers stop responding, until a peer agrees with j or
 // the storage info of j changes.
-func (w *Watch) CompareNamespace(ctx context.Context, j *journal.Journal) bool {
+func (w *Watch) CompareNamespace(ctx context.Context, j *jnserver.Journal) bool {
 	s := j.Snapshot()
 	target := peers.Journal{ID: j.ID(), Nameservice: w.cfg.Node.Nameservice(j.ID())}
 	configured, _ := w.cfg.Peers.Journals()
@@ -106,7 +106,7 @@ func (w *Watch) CompareNamespace(ctx context.Context, j *journal.Journal) bool {
 // namespaceMismatchFault returns the fault for a journal whose namespace differs from theirs, that of the majority. The
 // kept argument lists the backup copies that this node saved when the journal was reformatted or a format was undone.
 // If one of them has the majority's namespace, then that format or undo reached only some of the nodes.
-func namespaceMismatchFault(s *journal.Snapshot, kept []formatcopy.Record, theirs storage.StorageInfo) error {
+func namespaceMismatchFault(s *journal.Snapshot, kept []storage.KeptCopy, theirs storage.StorageInfo) error {
 	for _, k := range slices.Backward(kept) {
 		if k.Holds.Namespace != theirs.Namespace() {
 			continue

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // These constants govern the quick polls that supply the web UI with the peers' progress.

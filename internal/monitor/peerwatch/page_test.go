@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	jt "gojn/jnserver/journaltest"
+	jt "gojn/jnserver/jnservertest"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
 )
 

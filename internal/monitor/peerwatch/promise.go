@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"time"
 
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
+	"gojn/jnserver/quorum"
+	"gojn/storage"
 )
 
 // epochConflictGracePeriod is the time allowed for all healthy nodes to promise a new epoch during a failover, and for

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
-	jt "gojn/jnserver/journaltest"
+	jt "gojn/jnserver/jnservertest"
+	"gojn/jnserver/quorum"
 )
 
 // wantPromiseErrorFor checks throughout duration d that the journal's PromiseError contains want, or is empty if want

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
 	"gojn/jnserver"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 	"gojn/servlet"
 )
 

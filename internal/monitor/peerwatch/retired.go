@@ -5,9 +5,8 @@ import (
 	"path"
 	"time"
 
-	"gojn/internal/core/storage"
-	"gojn/internal/extension/retired"
 	"gojn/jnserver"
+	"gojn/storage"
 )
 
 // retiredCheckInterval is how often the directories of unused journals are checked for gojn.retired.
@@ -21,7 +20,7 @@ func (w *Watch) checkRetired(context.Context, time.Duration) time.Duration {
 	}
 	for _, h := range w.cfg.Node.Health() {
 		if root, found := roots[h.JournalID]; found && h.Unused {
-			since := retired.Since(storage.ViewOf(w.cfg.FS, root))
+			since := storage.RetiredSince(storage.ViewOf(w.cfg.FS, root))
 			w.updateEntry(h.JournalID, func(j *cacheEntry) { j.retiredAt = since })
 		}
 	}

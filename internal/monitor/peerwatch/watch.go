@@ -22,14 +22,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/servlet"
-
-	"gojn/internal/base/loglimit"
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
+	"gojn/internal/base/logging"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -88,7 +87,7 @@ type Watch struct {
 	pollSlots      chan struct{} // semaphore that limits concurrent scheduled polls
 	fetcher        *servlet.Fetcher
 	pageViews      chan pageView
-	remedyLog      *loglimit.Logger
+	remedyLog      *logging.Limited
 	receivingEdits sync.Map // set of IDs of the journals that are receiving edits, even if in the middle of a roll
 	claimingVote   sync.Map // set of IDs of the journals for which claimVote is running
 	elections      sync.Map // maps a journal ID to the journal's latest election
@@ -140,7 +139,7 @@ func New(cfg Config) *Watch {
 		pageViews: make(chan pageView),
 		fetcher:   cfg.Fetcher(downloadTimeout),
 		byID:      map[string]*cacheEntry{},
-		remedyLog: loglimit.New(cfg.Logger, 10*time.Minute, 64, cfg.Now),
+		remedyLog: logging.NewLimited(cfg.Logger, 10*time.Minute, 64, cfg.Now),
 	}
 }
 

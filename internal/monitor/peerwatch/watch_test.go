@@ -12,16 +12,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/servlet"
-
-	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
-	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver"
+	jt "gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	jt "gojn/jnserver/journaltest"
-	"gojn/storage/vfs"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
+	"gojn/servlet"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // A fixture is a node with the in-memory journal ns1, a Watch, and two fake peers. It runs in a synctest bubble.
@@ -29,7 +28,7 @@ type fixture struct {
 	*Watch
 	t       *testing.T
 	node    *jnserver.Node
-	journal *journal.Journal
+	journal *jnserver.Journal
 	writer  *jt.Writer
 	first   storage.TxID // first txid of the open segment
 	last    storage.TxID
@@ -50,7 +49,7 @@ func withFixture(t *testing.T, test func(s *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fixture{t: t}
 		s.setPeerResponse(quorum.Node{Writing: quorum.No})
-		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
 		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
 		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
 		s.Watch = New(Config{Node: s.node, FS: env.FS, Peers: peers.New(peers.Config{}), Fetcher: func(time.Duration) *servlet.Fetcher { return nil },

@@ -7,7 +7,7 @@ package authorize
 import (
 	"slices"
 
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // An ACL is an immutable list of users and groups (Java AccessControlList).
@@ -17,11 +17,11 @@ type ACL struct {
 }
 
 // ParseACL parses an ACL of the form "user1,user2 group1,group2". See value.SplitACL for details.
-func ParseACL(text string) ACL { return newACL(value.SplitACL(text)) }
+func ParseACL(text string) ACL { return newACL(conffile.SplitACL(text)) }
 
 // newACL builds an ACL from comma-separated lists of users and groups.
 func newACL(users, groups string) (a ACL) {
-	a.users, a.groups, a.all = value.ParseACL(users, groups)
+	a.users, a.groups, a.all = conffile.ParseACL(users, groups)
 	return a
 }
 

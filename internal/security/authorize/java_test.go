@@ -10,7 +10,7 @@ import (
 	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
-	"gojn/internal/security/principals"
+	"gojn/internal/security/kerberos"
 )
 
 // TestMatchesJava: for testdata/cases.txt, the decisions and messages match those of Hadoop's own classes
@@ -82,7 +82,7 @@ func authorizeCase(t *testing.T, release compat.Release, keys []hadoopconf.KV, w
 	if settings.Security.Kerberos {
 		rules, method = "DEFAULT", "KERBEROS"
 	}
-	names, err := principals.ParseRules(rules, principals.Hadoop, "EXAMPLE.COM")
+	names, err := kerberos.ParseRules(rules, kerberos.Hadoop, "EXAMPLE.COM")
 	if err != nil {
 		t.Fatal(err)
 	}

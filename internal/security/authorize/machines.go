@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/config/value"
+	"gojn/internal/config/conffile"
 )
 
 // Machines is an immutable list of hosts (Java MachineList).
@@ -27,7 +27,7 @@ var cidr = regexp.MustCompile(`^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})/(\d{1
 func ParseMachines(
 	text string, resolve func(host string) ([]netip.Addr, error), unknown func(host string, err error),
 ) (Machines, error) {
-	entries := value.ParseStringSet(text)
+	entries := conffile.ParseStringSet(text)
 	if len(entries) == 1 && entries[0] == "*" {
 		return Machines{all: true}, nil
 	}

@@ -8,7 +8,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/security/principals"
+	"gojn/internal/security/kerberos"
 )
 
 // A Policy holds the ACLs and host lists of each protocol (Java ServiceAuthorizationManager). It is immutable.
@@ -99,12 +99,12 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 // expectedClient returns the only principal that may connect from the caller's address, or "" if any principal may. If
 // the DNS lookup fails, _HOST is replaced by the IP address, as in Java.
 func (p *Policy) expectedClient(ctx context.Context, r protocolRule, c Caller) (string, error) {
-	if !principals.NeedsHost(r.clientPrincipal) {
+	if !kerberos.NeedsHost(r.clientPrincipal) {
 		return r.clientPrincipal, nil
 	}
 	host, err := p.directory.NameOf(ctx, c.Address,
-		func(host string) bool { return principals.WithHost(r.clientPrincipal, host) == c.User })
-	return principals.WithHost(r.clientPrincipal, host), err
+		func(host string) bool { return kerberos.WithHost(r.clientPrincipal, host) == c.User })
+	return kerberos.WithHost(r.clientPrincipal, host), err
 }
 
 func denied(text string, c Caller, cause string) *Denied {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"gojn/internal/base/loglimit"
+	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/ssl"
 )
@@ -40,13 +40,13 @@ type Directory struct {
 	conf      hadoopconf.LDAP
 	tlsClient *ssl.NodeClient
 	session   *Session
-	log       *loglimit.Logger
+	log       *logging.Limited
 	binds     bindGuard
 }
 
 // New returns a Directory without reading key stores or opening connections. The caller must close the session.
 func New(conf hadoopconf.LDAP, session *Session, log *slog.Logger) *Directory {
-	limited := loglimit.New(log, time.Minute, len(conf.Servers), time.Now)
+	limited := logging.NewLimited(log, time.Minute, len(conf.Servers), time.Now)
 	return &Directory{conf: conf, tlsClient: ssl.NewNodeClient(conf.TLS, log), session: session, log: limited}
 }
 

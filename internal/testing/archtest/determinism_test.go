@@ -11,7 +11,7 @@ import (
 
 // deterministic lists the packages that must use an injected clock and file system and must start no goroutines. The
 // simulations rely on this.
-var deterministic = []string{"gojn/internal/core/storage", "gojn/internal/core/journal", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/smallfile",
+var deterministic = []string{"gojn/storage", "gojn/jnserver/journal", "gojn/storage/editlog", "gojn/jnserver/extension/fulldisk", "gojn/storage/smallfile",
 	"gojn/jnserver"}
 
 // nondeterministic lists the packages that deterministic code must not import at all, because they bypass the injected

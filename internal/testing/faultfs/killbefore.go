@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"gojn/storage/vfs"
+	"gojn/storage/vfs/memfs"
 )
 
 // KillBefore wraps fsys so that kill is called just before a chosen operation. If kill returns, the operation proceeds.
@@ -18,7 +19,7 @@ import (
 // The file is read directly, not through fsys.
 func KillBefore(fsys vfs.FS, file string, kill func()) vfs.FS {
 	p := &plan{file: file}
-	return vfs.Inject(fsys, func(op vfs.Op) error {
+	return memfs.Inject(fsys, func(op memfs.Op) error {
 		if p.advance(op) {
 			kill()
 		}
@@ -36,7 +37,7 @@ type plan struct {
 }
 
 // advance advances the plan if op matches its next step, and reports whether that was the last step.
-func (p *plan) advance(op vfs.Op) bool {
+func (p *plan) advance(op memfs.Op) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	text, err := os.ReadFile(p.file)

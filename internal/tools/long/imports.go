@@ -21,8 +21,8 @@ var goParts = []goPart{
 	{`sim`, "./sim-tests", ``},
 	{`outages`, "./sim-tests/...", ``}, // The planted faults run small worlds too.
 	{`worlds.*`, "./sim-tests/smallworlds", ``},
-	{`mutants-(journal|storage)`, "./internal/core/... ./internal/extension/... ./jnserver/journal", mutantsRead},
-	{`mutants-other`, "./internal/cluster/... ./internal/admin/... ./internal/extension/... ./jnserver/journal", mutantsRead},
+	{`mutants-(journal|storage)`, "./internal/core/... ./jnserver/... ./jnserver", mutantsRead},
+	{`mutants-other`, "./internal/cluster/... ./internal/admin/... ./jnserver/... ./jnserver", mutantsRead},
 	{`mutants-security`, "./internal/security/... ./internal/daemon", mutantsRead},
 	{`fuzz`, "", `scripts/fuzz\.sh|.*/testdata/.*`},
 }

@@ -25,12 +25,12 @@ func TestIsStale(t *testing.T) {
 		{"compat-tests/hadoop/site.go", "tpyo", "status failover kubernetes newcomer"},
 		{"compat-tests/failover/manual_test.go", "tpyo", "failover"},
 		{"sim-tests/world_test.go", "tpyo", ""},
-		{"syncer/syncer_test.go", "tpyo", "go"},
+		{"jnserver/syncer/syncer_test.go", "tpyo", "go"},
 		{"internal/admin/remedy/testdata/advice.txtar", "tpyo", "go"},
 		{"scripts/f2fs-test.sh", "tpyo", "go"},
 		{"scripts/package-test.sh", "tpyo", "packages-12"},
 		{"scripts/restart-test.sh", "tpyo", "newcomer"},
-		{"syncer/syncer.go", "tpyo", parts},
+		{"jnserver/syncer/syncer.go", "tpyo", parts},
 		{"unknown/file", "tpyo", parts},
 	} {
 		if got := p.staleAfterChange(parts, c.file, page, c.word); got != c.want {

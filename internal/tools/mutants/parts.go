@@ -24,19 +24,19 @@ type part struct {
 }
 
 const (
-	quorum, copyset      = "internal/cluster/quorum", "internal/cluster/copyset"
+	quorum, copyset      = "jnserver/quorum", "jnserver/extension/repair"
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
 	admin, status        = "internal/admin", "internal/admin/status"
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
 	change               = "internal/admin/change"
-	journal, storage     = "internal/core/journal", "internal/core/storage"
-	fetch, adopt         = "internal/extension/fetch", "internal/extension/adopt"
-	formatcopy, fulldisk = "internal/extension/formatcopy", "internal/extension/fulldisk"
-	offline, repair      = "internal/extension/offline", "internal/extension/repair"
-	authorize, access    = "internal/security/authorize", "internal/security/access"
+	journal, storage     = "jnserver/journal", "storage"
+	fetch, adopt         = "jnserver/extension/fetch", "jnserver/extension/adopt"
+	formatcopy, fulldisk = "jnserver/extension/formatcopy", "jnserver/extension/fulldisk"
+	offline, repair      = "jnserver/extension/offline", "jnserver/extension/repair"
+	authorize, access    = "internal/security/authorize", "internal/security"
 	ldapgroups           = "internal/security/ldapgroups"
 	// These two packages test a storage directory and a journal, respectively, with all extensions enabled.
-	extensions, whole = "internal/extension", "jnserver/journal"
+	extensions, whole = "jnserver", "jnserver"
 )
 
 // roots lists the directories to mutate. Every non-test Go file under them is mutated unless exempt.txt lists it, so

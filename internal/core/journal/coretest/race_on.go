@@ -1,6 +1,0 @@
-//go:build race
-
-package coretest
-
-// Race reports whether the race detector is on, which makes reading files in memory slow.
-const Race = true

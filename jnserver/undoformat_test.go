@@ -1,0 +1,41 @@
+package jnserver_test
+
+import (
+	"testing"
+
+	"gojn/jnserver"
+	"gojn/jnserver/extension/fetch"
+	"gojn/jnserver/extension/fulldisk"
+	"gojn/jnserver/jnservertest"
+	"gojn/jnserver/journal"
+	"gojn/storage"
+	"gojn/storage/vfs/memfs"
+)
+
+// TestSync_AfterUndo: after the undo of a format that reused the namespace, the journal fetches nothing from other
+// nodes until a NameNode writes to it.
+func TestSync_AfterUndo(t *testing.T) {
+	env := newEnvJournal(memfs.NewMem(), noFetchJournal)
+	j, _ := jnservertest.Written(t, env)
+	format := jnservertest.FormatRequest()
+	format.Force = new(true)
+	mustJournal(t, j.Format(format))
+	k, root := j.Kept()[0], j.Snapshot().Root
+	mustJournal(t, j.Close())
+	d, err := jnserver.OpenDir(storage.Options{FS: env.FS, Root: root, Now: env.Clock.Now}, fulldisk.ReserveSize{}, nil)
+	mustJournal(t, err)
+	mustJournal(t, d.Copies.UndoFormat(storage.FormatUndo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
+	mustJournal(t, d.Close())
+
+	j = openJournal(t, env)
+	want := func(segments int) {
+		t.Helper()
+		plan, err := j.PlanSync([]fetch.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}}, Committed: 3}})
+		if err != nil || len(plan.Fetch) != segments {
+			t.Errorf("%+v, %v; want %d to fetch", plan, err, segments)
+		}
+	}
+	want(0)
+	mustJournal(t, j.StartLogSegment(journal.RequestInfo{Epoch: 9, Committed: 9, HasCommitted: true}, 10, -67))
+	want(1)
+}
