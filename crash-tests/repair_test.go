@@ -8,8 +8,8 @@ import (
 	"os"
 	"slices"
 
-	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
 )
@@ -95,7 +95,7 @@ func (w *world) replaceDamaged(good peerSegment) (replaced bool, err error) {
 	}
 	w.holder = &quorum.Holder{Finalized: true, Last: good.last}
 	defer func() { w.holder = nil }()
-	return true, w.j.Repair(context.Background(), good.first, jnservertest.FetchBytes(append(header(layout), good.frames...)))
+	return true, w.j.Repair(context.Background(), good.first, jt.FetchBytes(append(header(layout), good.frames...)))
 }
 
 // Holders returns the peer's copy of the segment during a repair step, and an error at other times.

@@ -7,6 +7,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -14,7 +15,7 @@ import (
 // TestAudit: each call that can remove or replace edits or the promised epoch produces one audit record, even if it is
 // refused. Other calls produce none.
 func TestAudit(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), fetchBytes(segmentFile(4, 6)))
+	cfg := newConfig(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(4, 6)))
 	var records []jnserver.AuditRecord
 	cfg.Audit = func(r jnserver.AuditRecord) { records = append(records, r) }
 	c := nameNode(t, newClient(t, newNode(t, cfg)), "ns1")
@@ -33,7 +34,7 @@ func TestAudit(t *testing.T) {
 		c.doPreUpgrade, c.doUpgrade, c.doRollback, c.doFinalize,
 		c.isFormatted, c.journalState, c.cTime,
 		func() string { return c.manifest(0, true) },
-		func() string { return c.canRollBack(layout) },
+		func() string { return c.canRollBack(jt.Layout) },
 	} {
 		_ = call()
 	}

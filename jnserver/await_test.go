@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"gojn/jnserver/extension/inspect"
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
@@ -16,16 +18,16 @@ import (
 func TestAwaitChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gates := map[string]chan struct{}{}
-		j, w := written(t, newEnvJournal(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+		j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 			if gate := gates[op.Kind]; gate != nil {
 				<-gate
 			}
 			return nil
-		}), noFetchJournal))
+		}), jt.NoFetch))
 		gates["access"], gates["syncdata"] = make(chan struct{}), make(chan struct{})
 		go j.Inspect(inspect.Trial{}, func() {})
 		synctest.Wait()
-		mustJournal(t, j.AwaitChanges(t.Context()))
+		jt.Must(t, j.AwaitChanges(t.Context()))
 
 		go func() { _ = j.Heartbeat(w.Info()) }()
 		synctest.Wait()
@@ -38,10 +40,10 @@ func TestAwaitChanges(t *testing.T) {
 		answered := make(chan error)
 		go func() { answered <- j.AwaitChanges(t.Context()) }()
 		synctest.Wait()
-		go func() { _ = j.Write(w.Info(), writes(4, 9, 9)) }()
+		go func() { _ = j.Write(w.Info(), jt.Writes(4, 9, 9)) }()
 		synctest.Wait()
 		close(gates["access"])
-		mustJournal(t, <-answered)
+		jt.Must(t, <-answered)
 		close(gates["syncdata"])
 		synctest.Wait()
 	})

@@ -13,6 +13,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 	"gojn/jnserver"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 )
@@ -83,8 +84,8 @@ func (c *rpcClient) info(epoch uint64, committed int64) *pb.RequestInfoProto {
 
 func (c *rpcClient) storageInfo(mod func(*pb.StorageInfoProto)) *pb.StorageInfoProto {
 	s := &pb.StorageInfoProto{
-		LayoutVersion: proto.Uint32(c.layoutVersion), NamespceID: proto.Uint32(uint32(fixtureInfo.NamespaceID)),
-		ClusterID: proto.String(fixtureInfo.ClusterID), CTime: proto.Uint64(uint64(fixtureInfo.CTime)),
+		LayoutVersion: proto.Uint32(c.layoutVersion), NamespceID: proto.Uint32(uint32(jt.Info.NamespaceID)),
+		ClusterID: proto.String(jt.Info.ClusterID), CTime: proto.Uint64(uint64(jt.Info.CTime)),
 	}
 	if mod != nil {
 		mod(s)
@@ -214,7 +215,7 @@ func (c *rpcClient) journal(info *pb.RequestInfoProto, segment, first uint64, co
 
 // edits sends a batch of the valid transactions first through last.
 func (c *rpcClient) edits(info *pb.RequestInfoProto, segment, first, last uint64) string {
-	return c.journal(info, segment, first, uint32(last-first+1), frames(storage.TxID(first), storage.TxID(last)))
+	return c.journal(info, segment, first, uint32(last-first+1), jt.Frames(storage.TxID(first), storage.TxID(last)))
 }
 
 func (c *rpcClient) start(epoch, first uint64) string {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
@@ -16,22 +18,22 @@ func TestNameserviceDirectories(t *testing.T) {
 		existing, nsID, want string
 	}{
 		"its own directory":           {"", "a", "/dir-a/ns1"},
-		"not configured":              {"", "z", editsDir + "/ns1"},
-		"none, none exists":           {"", "", editsDir + "/ns1"},
+		"not configured":              {"", "z", jt.EditsDir + "/ns1"},
+		"none, none exists":           {"", "", jt.EditsDir + "/ns1"},
 		"none, exists in the second":  {"/dir-b/ns1", "", "/dir-b/ns1"},
-		"none, exists in the default": {editsDir + "/ns1", "", editsDir + "/ns1"},
+		"none, exists in the default": {jt.EditsDir + "/ns1", "", jt.EditsDir + "/ns1"},
 		"given wins over existing":    {"/dir-b/ns1", "a", "/dir-a/ns1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			mem := memfs.NewMem()
 			if c.existing != "" {
-				copyFixture(t, mem, "3.4.2", c.existing+"/current")
+				jnservertest.CopyFixture(t, mem, "3.4.2", c.existing+"/current")
 			}
-			cfg := newConfig(mem, noFetch)
+			cfg := newConfig(mem, jt.NoFetch)
 			cfg.EditsDirByNameservice = map[string]string{"a": "/dir-a", "b": "/dir-b", "relative": "dir-c"}
 			n := newNode(t, cfg)
 			j, err := n.Journal("ns1", c.nsID)
-			must(t, err)
+			jt.Must(t, err)
 			if got := j.Snapshot().Root; got != c.want {
 				t.Errorf("root %s, want %s", got, c.want)
 			}
@@ -47,28 +49,28 @@ func TestNameserviceDirectories(t *testing.T) {
 func TestFound(t *testing.T) {
 	mem := memfs.NewMem()
 	for _, dir := range []string{
-		editsDir + "/moved", "/new/moved", // also where it was before
-		editsDir + "/fresh", // its own directory has nothing yet
-		editsDir + "/plain", "/new/alone",
-		editsDir + "/twice", "/other/twice",
+		jt.EditsDir + "/moved", "/new/moved", // also where it was before
+		jt.EditsDir + "/fresh", // its own directory has nothing yet
+		jt.EditsDir + "/plain", "/new/alone",
+		jt.EditsDir + "/twice", "/other/twice",
 	} {
-		copyFixture(t, mem, "3.4.2", dir+"/current")
+		jnservertest.CopyFixture(t, mem, "3.4.2", dir+"/current")
 	}
-	cfg := newConfig(mem, noFetch)
+	cfg := newConfig(mem, jt.NoFetch)
 	cfg.EditsDirByNameservice = map[string]string{"moved": "/new", "fresh": "/new", "x": "/other", "relative": "new"}
 	n := newNode(t, cfg)
 	dirs := n.EditsDirs()
-	if got, want := fmt.Sprint(dirs), fmt.Sprint([]string{editsDir, "/new", "/other"}); len(dirs) != 3 || got != want {
+	if got, want := fmt.Sprint(dirs), fmt.Sprint([]string{jt.EditsDir, "/new", "/other"}); len(dirs) != 3 || got != want {
 		t.Fatalf("edits directories %s, want %s", got, want)
 	}
-	must(t, n.FindJournals(dirs[1]))
+	jt.Must(t, n.FindJournals(dirs[1]))
 	if got, want := n.Found(), []jnserver.Found{{JournalID: "moved", Dir: "/new"}}; fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("while another disk has not answered: %v, want %v", got, want)
 	}
-	must(t, n.FindJournals(dirs[0]))
-	must(t, n.FindJournals(dirs[2]))
+	jt.Must(t, n.FindJournals(dirs[0]))
+	jt.Must(t, n.FindJournals(dirs[2]))
 	want := []jnserver.Found{
-		{JournalID: "alone", Dir: "/new"}, {JournalID: "moved", Dir: "/new"}, {JournalID: "plain", Dir: editsDir},
+		{JournalID: "alone", Dir: "/new"}, {JournalID: "moved", Dir: "/new"}, {JournalID: "plain", Dir: jt.EditsDir},
 	}
 	if got := n.Found(); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("found %v, want %v", got, want)
@@ -77,17 +79,17 @@ func TestFound(t *testing.T) {
 	spare.EditsDirSpare = true // no nameservice means the default directory
 	o := newNode(t, spare)
 	for _, dir := range dirs {
-		must(t, o.FindJournals(dir))
+		jt.Must(t, o.FindJournals(dir))
 	}
 	if got := o.Found(); fmt.Sprint(got) != fmt.Sprint(want[:2]) {
 		t.Errorf("found %v beside a spare directory, want %v", got, want[:2])
 	}
 	for _, f := range n.Found() {
-		must(t, n.OpenFound(f))
+		jt.Must(t, n.OpenFound(f))
 	}
-	for jid, root := range map[string]string{"moved": "/new/moved", "plain": editsDir + "/plain", "fresh": "/new/fresh", "alone": "/new/alone"} {
+	for jid, root := range map[string]string{"moved": "/new/moved", "plain": jt.EditsDir + "/plain", "fresh": "/new/fresh", "alone": "/new/alone"} {
 		j, err := n.Journal(jid, jid)
-		must(t, err)
+		jt.Must(t, err)
 		if got := j.Snapshot(); got.Root != root || got.Formatted() != (jid != "fresh") {
 			t.Errorf("%s is in %s, formatted %t; want %s", jid, got.Root, got.Formatted(), root)
 		}
@@ -98,16 +100,16 @@ func TestFound(t *testing.T) {
 // client asks.
 func TestFound_WithoutVersion(t *testing.T) {
 	mem := memfs.NewMem()
-	copyFixture(t, mem, "3.4.2", editsDir+"/ns1/current")
-	must(t, mem.Remove(editsDir+"/ns1/current/VERSION"))
-	must(t, mem.MkdirAll(editsDir+"/other/current", 0o700))
-	n := newNode(t, newConfig(mem, noFetch))
-	must(t, n.FindJournals(editsDir))
+	jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/ns1/current")
+	jt.Must(t, mem.Remove(jt.EditsDir+"/ns1/current/VERSION"))
+	jt.Must(t, mem.MkdirAll(jt.EditsDir+"/other/current", 0o700))
+	n := newNode(t, newConfig(mem, jt.NoFetch))
+	jt.Must(t, n.FindJournals(jt.EditsDir))
 	found := n.Found()
 	if len(found) != 1 || found[0].JournalID != "ns1" {
 		t.Fatalf("found %v, want ns1", found)
 	}
-	must(t, n.OpenFound(found[0]))
+	jt.Must(t, n.OpenFound(found[0]))
 	if h := n.Health(); len(h) != 1 || h[0].OpenError == nil || !strings.Contains(h[0].OpenError.Error(), "VERSION") {
 		t.Errorf("health %+v does not name the missing VERSION", h)
 	}
@@ -116,22 +118,22 @@ func TestFound_WithoutVersion(t *testing.T) {
 // TestOpenFoundLooksAtItsOwnDiskOnly: a hung disk does not block a journal that was found on another disk.
 func TestOpenFoundLooksAtItsOwnDiskOnly(t *testing.T) {
 	mem := memfs.NewMem()
-	copyFixture(t, mem, "3.4.2", "/good/ns2/current")
+	jnservertest.CopyFixture(t, mem, "3.4.2", "/good/ns2/current")
 	var touched []memfs.Op
 	cfg := newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if strings.HasPrefix(op.Path, "/bad") {
 			touched = append(touched, op)
 		}
 		return nil
-	}), noFetch)
+	}), jt.NoFetch)
 	cfg.EditsDirByNameservice = map[string]string{"ns1": "/bad", "ns2": "/good"}
 	n := newNode(t, cfg)
-	must(t, n.FindJournals("/good"))
+	jt.Must(t, n.FindJournals("/good"))
 	found := n.Found()
 	if len(found) != 1 {
 		t.Fatalf("found %v", found)
 	}
-	must(t, n.OpenFound(found[0]))
+	jt.Must(t, n.OpenFound(found[0]))
 	if j, err := n.Journal("ns2", ""); err != nil || !j.Snapshot().Formatted() {
 		t.Errorf("a call without a nameservice: %v", err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"gojn/jnserver"
 	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -14,17 +15,17 @@ import (
 // journal needs the space.
 func TestFormatCopyIsFreedForAnotherJournal(t *testing.T) {
 	mem := memfs.NewMem()
-	n := newNode(t, newConfig(mem, noFetch))
+	n := newNode(t, newConfig(mem, jt.NoFetch))
 	var journals []*jnserver.Journal
 	for _, jid := range []string{"ns1", "ns2"} {
-		copyFixture(t, mem, "3.4.2", editsDir+"/"+jid+"/current")
+		jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/"+jid+"/current")
 		j, err := n.Journal(jid, "")
-		must(t, err)
+		jt.Must(t, err)
 		journals = append(journals, j)
 	}
-	format := jnservertest.FormatRequest()
+	format := jt.FormatRequest()
 	format.Force = new(true)
-	must(t, journals[0].Format(format))
+	jt.Must(t, journals[0].Format(format))
 	bytes, inodes := mem.Used()
 	mem.SetSpace(bytes, inodes, syscall.ENOSPC)
 	_, _, err := journals[1].NewEpoch(journals[1].Snapshot().Info, storage.Epoch(100), "nn")

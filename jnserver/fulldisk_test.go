@@ -8,7 +8,9 @@ import (
 
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fulldisk"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
@@ -20,7 +22,7 @@ type smallDisk struct {
 	mem   *memfs.Mem
 	env   jnserver.Env
 	j     *jnserver.Journal
-	w     *writerJournal
+	w     *jt.Writer
 	first storage.TxID // first txid of the open segment
 	last  storage.TxID // last acknowledged txid
 
@@ -30,25 +32,25 @@ type smallDisk struct {
 func newSmallDisk(t *testing.T, short error) *smallDisk {
 	t.Helper()
 	n := &smallDisk{t: t, mem: memfs.NewMem()}
-	mustJournal(t, n.mem.MkdirAll(editsDirJournal, 0o755))
+	jt.Must(t, n.mem.MkdirAll(jt.EditsDir, 0o755))
 	n.mem.SetSpace(6<<20, 10_000, short)
-	n.env = newEnvJournal(n.mem, noFetchJournal)
+	n.env = jnservertest.NewEnv(n.mem, jt.NoFetch)
 	n.env.Reserve = fulldisk.DefaultReserve
 	n.env.Background = func(task func()) {
 		if !n.purging { // skip background deletion, so that purged files stay as long as possible
 			task()
 		}
 	}
-	n.j = openJournal(t, n.env)
-	mustJournal(t, n.j.Format(formatRequestJournal()))
-	n.w = &writerJournal{}
-	mustJournal(t, n.failover())
+	n.j = jnservertest.Open(t, n.env)
+	jt.Must(t, n.j.Format(jt.FormatRequest()))
+	n.w = &jt.Writer{}
+	jt.Must(t, n.failover())
 	return n
 }
 
 func (n *smallDisk) write(size int) error {
 	next := n.last + 1
-	err := n.j.Write(n.w.Info(), journal.Batch{Segment: n.first, First: next, Count: 1, Records: frameWith(next, strings.Repeat("x", size))})
+	err := n.j.Write(n.w.Info(), journal.Batch{Segment: n.first, First: next, Count: 1, Records: jt.FrameWith(next, strings.Repeat("x", size))})
 	if err == nil {
 		n.last = next
 	}
@@ -56,14 +58,14 @@ func (n *smallDisk) write(size int) error {
 }
 
 func (n *smallDisk) start() error {
-	if err := n.j.StartLogSegment(n.w.Info(), n.last+1, layoutJournal); err != nil {
+	if err := n.j.StartLogSegment(n.w.Info(), n.last+1, jt.Layout); err != nil {
 		return err
 	}
 	n.first = n.last + 1
 	return n.write(0)
 }
 
-func (n *smallDisk) end() { mustJournal(n.t, n.j.FinalizeLogSegment(n.w.Info(), n.first, n.last)) }
+func (n *smallDisk) end() { jt.Must(n.t, n.j.FinalizeLogSegment(n.w.Info(), n.first, n.last)) }
 
 func (n *smallDisk) roll() error {
 	n.end()
@@ -72,16 +74,16 @@ func (n *smallDisk) roll() error {
 
 // failover makes a new NameNode active.
 func (n *smallDisk) failover() error {
-	n.w = &writerJournal{Epoch: n.w.Epoch + 1}
-	first, ok, err := n.j.NewEpoch(fixtureInfoJournal, n.w.Epoch, "10.0.0.1")
-	mustJournal(n.t, err)
+	n.w = &jt.Writer{Epoch: n.w.Epoch + 1}
+	first, ok, err := n.j.NewEpoch(jt.Info, n.w.Epoch, "10.0.0.1")
+	jt.Must(n.t, err)
 	if ok {
 		answer, err := n.j.PrepareRecovery(n.w.Info(), first)
-		mustJournal(n.t, err)
+		jt.Must(n.t, err)
 		if answer.Segment.End != n.last {
 			n.t.Fatalf("%v is recovered, txid %d was acknowledged", answer.Segment, n.last)
 		}
-		mustJournal(n.t, n.j.AcceptRecovery(n.t.Context(), n.w.Info(), *answer.Segment, "none"))
+		jt.Must(n.t, n.j.AcceptRecovery(n.t.Context(), n.w.Info(), *answer.Segment, "none"))
 		n.end()
 	}
 	return n.start()
@@ -114,7 +116,7 @@ func (n *smallDisk) reserveLeft() int64 { return n.j.Snapshot().Space.Reserve.Le
 
 func (n *smallDisk) purge(keep storage.TxID) {
 	n.purging = true
-	mustJournal(n.t, n.j.PurgeLogsOlderThan(n.w.Info(), keep))
+	jt.Must(n.t, n.j.PurgeLogsOlderThan(n.w.Info(), keep))
 	n.purging = false
 }
 
@@ -128,8 +130,8 @@ func (n *smallDisk) saveNamespace(keep storage.TxID) error {
 // wantHealthy checks that writes and rolls succeed and that the reserve is full.
 func (n *smallDisk) wantHealthy() {
 	n.t.Helper()
-	mustJournal(n.t, n.write(1<<20))
-	mustJournal(n.t, n.roll())
+	jt.Must(n.t, n.write(1<<20))
+	jt.Must(n.t, n.roll())
 	wantSpace(n.t, n.j)
 	if left := n.reserveLeft(); left != 5<<19 {
 		n.t.Errorf("the reserve has %d bytes", left)
@@ -154,8 +156,8 @@ func TestRepeatedFailoversOnAFullDisk(t *testing.T) {
 				}
 				for i := range 150 {
 					if i%40 == 1 {
-						mustJournal(t, n.j.Close())
-						n.j = openJournal(t, n.env)
+						jt.Must(t, n.j.Close())
+						n.j = jnservertest.Open(t, n.env)
 					}
 					if err := n.failover(); err != nil {
 						t.Fatalf("failover %d: %v", i+1, err)
@@ -166,9 +168,9 @@ func TestRepeatedFailoversOnAFullDisk(t *testing.T) {
 						t.Fatalf("after failover %d the reserve fell from %d to %d bytes", i+1, left, now)
 					}
 				}
-				mustJournal(t, n.failover())
-				mustJournal(t, n.saveNamespace(0)) // two images are kept
-				mustJournal(t, n.saveNamespace(n.last))
+				jt.Must(t, n.failover())
+				jt.Must(t, n.saveNamespace(0)) // two images are kept
+				jt.Must(t, n.saveNamespace(n.last))
 				n.wantHealthy()
 			})
 		}
@@ -181,16 +183,16 @@ func TestRepeatedFailoversOnAFullDisk(t *testing.T) {
 func TestCheckpointOnAFullDisk(t *testing.T) {
 	n := newSmallDisk(t, syscall.EDQUOT)
 	n.fillByRolls(50_000)
-	mustJournal(t, n.failover())
+	jt.Must(t, n.failover())
 	n.untilRefused(n.roll) // the last blocks
-	mustJournal(t, n.failover())
+	jt.Must(t, n.failover())
 	n.purge(0)
 	if err := n.roll(); !vfs.NoSpace(err) {
 		t.Fatalf("a roll: %v", err)
 	}
-	mustJournal(t, n.failover())
+	jt.Must(t, n.failover())
 	n.purge(n.first)
-	mustJournal(t, n.roll())
+	jt.Must(t, n.roll())
 	n.wantHealthy()
 }
 
@@ -208,9 +210,9 @@ func TestSegmentReserveExhausted(t *testing.T) {
 	if failovers < 190 || n.reserveLeft() < 1<<20-64<<10 {
 		t.Errorf("%d failovers have left %d bytes", failovers, n.reserveLeft())
 	}
-	mustJournal(t, n.mem.Remove(journalRootJournal+"/current/"+storage.FinalizedName(1, 2)))
-	mustJournal(t, n.failover())
-	mustJournal(t, n.saveNamespace(n.last))
+	jt.Must(t, n.mem.Remove(jt.Root+"/current/"+storage.FinalizedName(1, 2)))
+	jt.Must(t, n.failover())
+	jt.Must(t, n.saveNamespace(n.last))
 	n.wantHealthy()
 }
 
@@ -222,13 +224,13 @@ func TestPaddingOnAFullDisk(t *testing.T) {
 			n := newSmallDisk(t, syscall.ENOSPC)
 			if strings.HasSuffix(name, storage.SuffixEmpty) {
 				n.end()
-				mustJournal(t, n.j.StartLogSegment(n.w.Info(), 2, layoutJournal))
+				jt.Must(t, n.j.StartLogSegment(n.w.Info(), 2, jt.Layout))
 			}
 			used, inodes := n.mem.Used()
 			n.mem.SetSpace(used+free, inodes+10, syscall.ENOSPC)
-			mustJournal(t, n.failover())
+			jt.Must(t, n.failover())
 			want := map[bool]int{true: 4096, false: 1 << 20}[free == 0]
-			if got := len(readFromJournal(t, n.mem, journalRootJournal+"/current/"+name)); got != want {
+			if got := len(jt.ReadFile(t, n.mem, jt.Root+"/current/"+name)); got != want {
 				t.Errorf("%d bytes free: %s has %d bytes, want %d", free, name, got, want)
 			}
 		}

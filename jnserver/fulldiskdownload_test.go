@@ -10,7 +10,9 @@ import (
 	"testing"
 
 	"gojn/jnserver/extension/fulldisk"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -21,7 +23,7 @@ import (
 func TestRecoveryDownloadOnAFullDisk(t *testing.T) {
 	padding := func(n int) string { return strings.Repeat(string([]byte{editlog.OpInvalid}), n) }
 	endsLikePadding := "a"
-	for !bytes.HasSuffix(frameWith(9, endsLikePadding), []byte(padding(1))) {
+	for !bytes.HasSuffix(jt.FrameWith(9, endsLikePadding), []byte(padding(1))) {
 		endsLikePadding += "a"
 	}
 	for name, tt := range map[string]struct {
@@ -35,10 +37,10 @@ func TestRecoveryDownloadOnAFullDisk(t *testing.T) {
 		"too long":                {strings.Repeat("x", 1200<<10), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			data := append(segmentFileJournal(4, 8), frameWith(9, tt.body)...)
+			data := append(jt.SegmentFile(4, 8), jt.FrameWith(9, tt.body)...)
 			mem, j, _, _ := fullJournal(t, syscall.ENOSPC)
-			mustJournal(t, j.Close())
-			env := newEnvJournal(mem, fetchFuncJournal(func(_ context.Context, _ string, dst io.Writer) (n int64, err error) {
+			jt.Must(t, j.Close())
+			env := jnservertest.NewEnv(mem, jt.FetchFunc(func(_ context.Context, _ string, dst io.Writer) (n int64, err error) {
 				for part := range slices.Chunk([]byte(string(data)+padding(2<<20)), 32<<10) {
 					if _, err := dst.Write(part); err != nil {
 						return n, err
@@ -48,20 +50,20 @@ func TestRecoveryDownloadOnAFullDisk(t *testing.T) {
 				return n, nil
 			}))
 			env.Reserve = fulldisk.DefaultReserve
-			j = openJournal(t, env)
-			w := newWriterJournal(t, j, 2)
+			j = jnservertest.Open(t, env)
+			w := jt.NewWriter(t, j, 2)
 			err := j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 9, InProgress: true}, "copy")
 			if tt.fits {
-				mustJournal(t, err)
-				mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 9))
-				got := readFromJournal(t, mem.CrashClone(nil), journalRootJournal+"/current/"+storage.FinalizedName(4, 9))
+				jt.Must(t, err)
+				jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 9))
+				got := jt.ReadFile(t, mem.CrashClone(nil), jt.Root+"/current/"+storage.FinalizedName(4, 9))
 				if !bytes.HasPrefix(got, data) || len(got) > len(data)+4096 {
 					t.Errorf("the copy has %d bytes for %d, or others", len(got), len(data))
 				}
 			} else if !vfs.NoSpace(err) {
 				t.Errorf("the copy: %v", err)
 			}
-			mustJournal(t, j.StartLogSegment(w.Info(), 10, layoutJournal))
+			jt.Must(t, j.StartLogSegment(w.Info(), 10, jt.Layout))
 		})
 	}
 }

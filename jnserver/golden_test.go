@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs/memfs"
 )
@@ -16,14 +17,14 @@ import (
 func callHex(t *testing.T, client *hadooprpc.Client, method string, req proto.Message) string {
 	t.Helper()
 	resp := &pb.JournalResponseProto{}
-	must(t, client.Call(t.Context(), method, req, resp))
+	jt.Must(t, client.Call(t.Context(), method, req, resp))
 	return hex.EncodeToString(resp.ProtoReflect().GetUnknown())
 }
 
 // TestGoldenResponses: responses are encoded exactly as by Java's protobuf. Fields are in numeric order, required
 // fields are always present, and an unknown committed txid is -12345 as a ten-byte varint.
 func TestGoldenResponses(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), fetchBytes(segmentFile(1, 3))))
+	n := newNode(t, newConfig(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(1, 3))))
 	client := newClient(t, n)
 	c := nameNode(t, client, "ns1")
 	// 1a 16 "http://localhost:21111" is fromURL, 10 f7a401 the port 21111
@@ -35,7 +36,7 @@ func TestGoldenResponses(t *testing.T) {
 	}
 	canRollBack := func() proto.Message {
 		space := c.storageInfo(nil)
-		return &pb.CanRollBackRequestProto{Jid: jid, Storage: space, PrevStorage: space, TargetLayoutVersion: proto.Int32(layout)}
+		return &pb.CanRollBackRequestProto{Jid: jid, Storage: space, PrevStorage: space, TargetLayoutVersion: proto.Int32(jt.Layout)}
 	}
 	prepare := func(epoch, first uint64) *pb.PrepareRecoveryRequestProto {
 		return &pb.PrepareRecoveryRequestProto{ReqInfo: info(epoch, -1), SegmentTxId: &first}
@@ -55,11 +56,11 @@ func TestGoldenResponses(t *testing.T) {
 		}, ""},
 		{"epoch 300", "getJournalState", func() proto.Message { return &pb.GetJournalStateRequestProto{Jid: jid} }, "08ac02" + http},
 		{"empty", "startLogSegment", func() proto.Message {
-			return &pb.StartLogSegmentRequestProto{ReqInfo: info(300, -1), Txid: proto.Uint64(1), LayoutVersion: proto.Int32(layout)}
+			return &pb.StartLogSegmentRequestProto{ReqInfo: info(300, -1), Txid: proto.Uint64(1), LayoutVersion: proto.Int32(jt.Layout)}
 		}, ""},
 		{"empty", "journal", func() proto.Message {
 			return &pb.JournalRequestProto{ReqInfo: info(300, -1), SegmentTxnId: proto.Uint64(1), FirstTxnId: proto.Uint64(1),
-				NumTxns: proto.Uint32(3), Records: frames(1, 3)}
+				NumTxns: proto.Uint32(3), Records: jt.Frames(1, 3)}
 		}, ""},
 		{"empty", "heartbeat", func() proto.Message { return &pb.HeartbeatRequestProto{ReqInfo: info(300, 2)} }, ""},
 		{"in progress", "getEditLogManifest", func() proto.Message { return manifest(1) },

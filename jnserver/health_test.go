@@ -8,6 +8,7 @@ import (
 
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fulldisk"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
@@ -15,38 +16,38 @@ import (
 func TestHealthOfAFullDisk(t *testing.T) {
 	full, hang := false, false
 	mem := memfs.NewMem()
-	must(t, mem.MkdirAll("/data/2", 0o755))
-	must(t, mem.MkdirAll(editsDir, 0o755))
+	jt.Must(t, mem.MkdirAll("/data/2", 0o755))
+	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
 	cfg := newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if hang {
 			t.Errorf("%s %s", op.Kind, op.Path)
 		}
-		if full && op.Kind == "writeat" && strings.HasPrefix(op.Path, editsDir) {
+		if full && op.Kind == "writeat" && strings.HasPrefix(op.Path, jt.EditsDir) {
 			return syscall.ENOSPC
 		}
 		return nil
-	}), noFetch)
+	}), jt.NoFetch)
 	cfg.Reserve = fulldisk.DefaultReserve
 	cfg.EditsDirByNameservice = map[string]string{"ns2": "/data/2"}
 	n := newNode(t, cfg)
-	writers := map[string]*writer{}
+	writers := map[string]*jt.Writer{}
 	journal := func(jid string) *jnserver.Journal {
 		j, err := n.Journal(jid, jid)
-		must(t, err)
+		jt.Must(t, err)
 		return j
 	}
 	for _, jid := range []string{"ns1", "ns2"} {
-		must(t, mem.MkdirAll(map[string]string{"ns1": journalRoot, "ns2": "/data/2/ns2"}[jid], 0o755))
+		jt.Must(t, mem.MkdirAll(map[string]string{"ns1": jt.Root, "ns2": "/data/2/ns2"}[jid], 0o755))
 		j := journal(jid)
-		must(t, j.Format(formatRequest()))
-		writers[jid] = newWriter(t, j, 1)
-		must(t, j.StartLogSegment(writers[jid].Info(), 1, layout))
+		jt.Must(t, j.Format(jt.FormatRequest()))
+		writers[jid] = jt.NewWriter(t, j, 1)
+		jt.Must(t, j.StartLogSegment(writers[jid].Info(), 1, jt.Layout))
 	}
 	full = true
-	if err := journal("ns1").Write(writers["ns1"].Info(), newBatch(1, 1, 3)); !errors.Is(err, syscall.ENOSPC) {
+	if err := journal("ns1").Write(writers["ns1"].Info(), jt.Writes(1, 1, 3)); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("%v", err)
 	}
-	must(t, journal("ns2").Write(writers["ns2"].Info(), newBatch(1, 1, 3)))
+	jt.Must(t, journal("ns2").Write(writers["ns2"].Info(), jt.Writes(1, 1, 3)))
 	hang = true
 	health := n.Health()
 	hang = false

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
@@ -13,16 +15,16 @@ import (
 // and, unlike in Java, omits directories that are not journals.
 func TestJournalsStatus(t *testing.T) {
 	mem := memfs.NewMem()
-	copyFixture(t, mem, "3.4.2", editsDir+"/ns1/current")
-	copyFixture(t, mem, "3.4.2", "/other/ns2/current")
-	must(t, mem.MkdirAll(editsDir+"/lost+found", 0o755))
-	must(t, mem.MkdirAll(editsDir+"/empty/current", 0o755))
-	writeTo(t, mem, editsDir+"/.hidden/current/VERSION", nil)
-	cfg := newConfig(mem, noFetch)
+	jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/ns1/current")
+	jnservertest.CopyFixture(t, mem, "3.4.2", "/other/ns2/current")
+	jt.Must(t, mem.MkdirAll(jt.EditsDir+"/lost+found", 0o755))
+	jt.Must(t, mem.MkdirAll(jt.EditsDir+"/empty/current", 0o755))
+	jt.WriteFile(t, mem, jt.EditsDir+"/.hidden/current/VERSION", nil)
+	cfg := newConfig(mem, jt.NoFetch)
 	cfg.EditsDirByNameservice = map[string]string{"other": "/other", "missing": "/missing"}
 	n := newNode(t, cfg)
 	for _, dir := range n.EditsDirs() {
-		must(t, n.FindJournals(dir))
+		jt.Must(t, n.FindJournals(dir))
 	}
 	status := func() string {
 		for _, a := range n.Beans(jnserver.NodeInfo{})[0].Attrs {
@@ -47,12 +49,12 @@ func TestJournalsStatus(t *testing.T) {
 	}
 	for i := range 1000 { // what peers name is remembered within bounds
 		_, err := n.Journal(fmt.Sprintf("made-up-%d", i), "")
-		must(t, err)
+		jt.Must(t, err)
 	}
 	if got := strings.Count(status(), "Formatted"); got > 300 {
 		t.Errorf("%d journals are named", got)
 	}
-	copyFixture(t, mem, "3.4.2", editsDir+"/made-up-0/current") // a journal now, which leaves its place to another id
+	jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/made-up-0/current") // a journal now, which leaves its place to another id
 	for _, jid := range []string{"made-up-0", "one-more"} {
 		if _, err := n.Journal(jid, ""); err != nil {
 			t.Fatal(err)

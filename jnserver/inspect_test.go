@@ -10,8 +10,9 @@ import (
 	"time"
 
 	"gojn/jnserver"
-	jt "gojn/jnserver/jnservertest"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
@@ -19,7 +20,7 @@ import (
 
 // newFormattedNode returns a node with one formatted journal, for use in a synctest bubble.
 func newFormattedNode(t *testing.T, fsys vfs.FS) (*jnserver.Node, *jnserver.Journal) {
-	env := jt.NewEnv(fsys, jt.NoFetch)
+	env := jnservertest.NewEnv(fsys, jt.NoFetch)
 	env.Clock = bubbleClock{}
 	n := newNode(t, jnserver.Config{Env: env, EditsDir: jt.EditsDir})
 	jt.Must(t, n.FormatLikePeer("ns1", "", jt.Info))
@@ -127,7 +128,7 @@ func TestInspect_PurgeOverdue(t *testing.T) {
 				jt.Must(t, f.Close())
 			}
 			for day, want := range []bool{false, false, c.overdue} {
-				env := jt.NewEnv(mem, jt.NoFetch)
+				env := jnservertest.NewEnv(mem, jt.NoFetch)
 				env.Clock = bubbleClock{}
 				n := jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir})
 				j, err := n.Journal("ns1", "")

@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"gojn/jnserver/extension/fetch"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -17,14 +18,14 @@ import (
 // TestPurgeIsAnsweredFirst: purgeLogs returns before the files are deleted. From then on, the purged segments are
 // neither served nor fetched again, and writes continue.
 func TestPurgeIsAnsweredFirst(t *testing.T) {
-	g := newGateJournal()
+	g := jt.NewGate()
 	mem := memfs.NewMem()
-	env := newEnvJournal(memfs.Inject(mem, func(op memfs.Op) error {
+	env := jnservertest.NewEnv(memfs.Inject(mem, func(op memfs.Op) error {
 		if op.Kind == "remove" && strings.Contains(op.Path, "/edits_") {
 			g.Pass()
 		}
 		return nil
-	}), noFetchJournal)
+	}), jt.NoFetch)
 	var background sync.WaitGroup
 	env.Background = background.Go
 	var events []journal.Purged // guarded by the journal's lock
@@ -33,15 +34,15 @@ func TestPurgeIsAnsweredFirst(t *testing.T) {
 			events = append(events, p)
 		}
 	}
-	j, w := written(t, env)
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	mustJournal(t, j.StartLogSegment(w.Info(), 9, layoutJournal))
+	j, w := jnservertest.Written(t, env)
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
 	g.Armed.Store(true)
 	late := time.AfterFunc(30*time.Second, func() {
 		t.Error("the writer waits for the file that is removed")
 		close(g.Open)
 	})
-	mustJournal(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 4))
 	<-g.Arrived
 	if segments := j.Snapshot().Segments; len(segments) != 2 || segments[0].First != 4 {
 		t.Errorf("after the answer the journal shows %v", segments)
@@ -53,18 +54,18 @@ func TestPurgeIsAnsweredFirst(t *testing.T) {
 	if err != nil || len(plan.Fetch) > 0 {
 		t.Errorf("it is fetched again: %+v, %v", plan, err)
 	}
-	mustJournal(t, j.Write(w.Info(), writes(9, 9, 12)))
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 9, 12))
-	mustJournal(t, j.StartLogSegment(w.Info(), 13, layoutJournal))
-	mustJournal(t, j.PurgeLogsOlderThan(w.Info(), 9))
-	if !has(t, mem, journalRootJournal+"/current/"+storage.FinalizedName(4, 8)) {
+	jt.Must(t, j.Write(w.Info(), jt.Writes(9, 9, 12)))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 9, 12))
+	jt.Must(t, j.StartLogSegment(w.Info(), 13, jt.Layout))
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 9))
+	if !jt.Exists(t, mem, jt.Root+"/current/"+storage.FinalizedName(4, 8)) {
 		t.Error("the second purge does not wait for the first one")
 	}
 	if late.Stop() {
 		close(g.Open)
 	}
 	background.Wait()
-	mustJournal(t, j.Heartbeat(w.Info())) // so that the events are seen here
+	jt.Must(t, j.Heartbeat(w.Info())) // so that the events are seen here
 	var deleted []string
 	for _, p := range events {
 		deleted = append(deleted, p.Result.Deleted...)
@@ -75,5 +76,5 @@ func TestPurgeIsAnsweredFirst(t *testing.T) {
 	if want := []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 8)}; len(events) != 2 || !slices.Equal(slices.Sorted(slices.Values(deleted)), want) {
 		t.Errorf("events %+v", events)
 	}
-	journaltest.CheckAgainstDisk(t, "", j, mem, openWithReserve)
+	jt.CheckAgainstDisk(t, "", j, mem, openWithReserve)
 }

@@ -18,6 +18,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpcpb"
 	"gojn/jnserver"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
@@ -27,17 +28,17 @@ import (
 // response, without network or disk I/O.
 func BenchmarkJournalCall(b *testing.B) {
 	disk := &discardFS{FS: memfs.NewMem()}
-	cfg := newConfig(disk, noFetch)
+	cfg := newConfig(disk, jt.NoFetch)
 	cfg.Clock = wallClock{}
 	n := newNode(b, cfg)
 	server := &hadooprpc.Server{}
 	c := nameNode(b, serve(b, n, server), "ns1")
 	ctx := b.Context()
-	must(b, c.client.Call(ctx, "format", &pb.FormatRequestProto{Jid: c.id(), NsInfo: c.namespace(nil)}, &pb.FormatResponseProto{}))
-	must(b, c.client.Call(ctx, "newEpoch", &pb.NewEpochRequestProto{Jid: c.id(), NsInfo: c.namespace(nil), Epoch: proto.Uint64(1)},
+	jt.Must(b, c.client.Call(ctx, "format", &pb.FormatRequestProto{Jid: c.id(), NsInfo: c.namespace(nil)}, &pb.FormatResponseProto{}))
+	jt.Must(b, c.client.Call(ctx, "newEpoch", &pb.NewEpochRequestProto{Jid: c.id(), NsInfo: c.namespace(nil), Epoch: proto.Uint64(1)},
 		&pb.NewEpochResponseProto{}))
-	must(b, c.client.Call(ctx, "startLogSegment", &pb.StartLogSegmentRequestProto{ReqInfo: c.info(1, -1), Txid: proto.Uint64(firstBenchTxID),
-		LayoutVersion: proto.Int32(layout)}, &pb.StartLogSegmentResponseProto{}))
+	jt.Must(b, c.client.Call(ctx, "startLogSegment", &pb.StartLogSegmentRequestProto{ReqInfo: c.info(1, -1), Txid: proto.Uint64(firstBenchTxID),
+		LayoutVersion: proto.Int32(jt.Layout)}, &pb.StartLogSegmentResponseProto{}))
 	disk.discard.Store(true)
 
 	peer := newCaller()

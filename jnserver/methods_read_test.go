@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -17,7 +18,7 @@ import (
 // TestGetJournaledEditsDuringWrites: clients that call getJournaledEdits during writes receive exactly the edits that
 // were written. The test is mainly for the race detector.
 func TestGetJournaledEditsDuringWrites(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
 	cfg.EditsCache = 20_000
 	n := newNode(t, cfg)
 	c := nameNode(t, newClient(t, n), "ns1")
@@ -47,7 +48,7 @@ func TestGetJournaledEditsDuringWrites(t *testing.T) {
 					continue
 				}
 				next := since + uint64(r.GetTxnCount())
-				if !bytes.Equal(r.GetEditLog(), segmentFile(storage.TxID(since), storage.TxID(next-1))) {
+				if !bytes.Equal(r.GetEditLog(), jt.SegmentFile(storage.TxID(since), storage.TxID(next-1))) {
 					t.Errorf("not what was written from %d on", since)
 					return
 				}
@@ -90,7 +91,7 @@ func TestManifestOfAFailedDisk(t *testing.T) {
 					return tc.err
 				}
 				return nil
-			}), noFetch))), "ns1")
+			}), jt.NoFetch))), "ns1")
 			_, _, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1), c.edits(c.info(1, -1), 1, 1, 3)
 			before := c.manifest(1, true)
 			failed.Store(true)

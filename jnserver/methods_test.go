@@ -18,6 +18,7 @@ import (
 	"gojn/hadooprpc/rpctest"
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs/memfs"
 )
@@ -54,13 +55,13 @@ func TestQueriesWhileADiskHangs(t *testing.T) {
 }
 
 func testQueriesWhileCallHangs(t *testing.T, hangs string) {
-	g := newGate()
+	g := jt.NewGate()
 	cfg := newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
-		if strings.HasPrefix(op.Kind, "sync") && strings.HasPrefix(op.Path, journalRoot) {
+		if strings.HasPrefix(op.Kind, "sync") && strings.HasPrefix(op.Path, jt.Root) {
 			g.Pass()
 		}
 		return nil
-	}), noFetch)
+	}), jt.NoFetch)
 	cfg.EditsCache = 1 << 20
 	connect := newConnector(t, newNode(t, cfg))
 	c, peer := connect(nil), connect(gojnProcess)
@@ -97,7 +98,7 @@ func testQueriesWhileCallHangs(t *testing.T, hangs string) {
 	time.Sleep(time.Minute)
 	for name, answer := range map[string]string{
 		"getJournalState": peer.journalState(), "getEditLogManifest": peer.manifest(1, true), "isFormatted": peer.isFormatted(),
-		"getJournalCTime": c.cTime(), "canRollBack": c.canRollBack(layout),
+		"getJournalCTime": c.cTime(), "canRollBack": c.canRollBack(jt.Layout),
 	} {
 		if !strings.HasPrefix(answer, "OK") {
 			t.Errorf("%s: %s", name, answer)
@@ -117,7 +118,7 @@ func testQueriesWhileCallHangs(t *testing.T, hangs string) {
 // TestStaleSegmentIsNotListed: a NameNode's manifest omits an in-progress segment that a later writer has superseded,
 // because the NameNode would read it up to the later writer's committed txid. Commands still see the segment.
 func TestStaleSegmentIsNotListed(t *testing.T) {
-	connect := newConnector(t, newNode(t, newConfig(memfs.NewMem(), noFetch)))
+	connect := newConnector(t, newNode(t, newConfig(memfs.NewMem(), jt.NoFetch)))
 	c := connect(nil)
 	c.format(false, nil)
 	c.newEpoch(1, nil)
@@ -143,7 +144,7 @@ func TestMethodTable(t *testing.T) {
 			"doFinalize canRollBack doRollback getJournalCTime",
 		jnserver.InterQJournalProtocol: "getEditLogManifestFromJournal getStorageInfo",
 	}
-	protocols := newNode(t, newConfig(memfs.NewMem(), noFetch)).Protocols()
+	protocols := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch)).Protocols()
 	if len(protocols) != len(want) {
 		t.Fatalf("%d protocols", len(protocols))
 	}
@@ -164,7 +165,7 @@ func TestMethodTable(t *testing.T) {
 // processes identify the responding process, and responses to Java clients have no extra fields.
 func TestRejectSelfCalls(t *testing.T) {
 	own, other := []byte("gojn-own-process"), []byte("gojn-another-one")
-	cfg := newConfig(memfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
 	cfg.Process = own
 	n := newNode(t, cfg)
 	ask := func(protocol string, id []byte, method string, req, resp proto.Message) error {
@@ -177,7 +178,7 @@ func TestRejectSelfCalls(t *testing.T) {
 	}
 	jid := &pb.JournalIdProto{Identifier: proto.String("ns1")}
 	c := &rpcClient{t: t, jid: "ns1", layoutVersion: 0xffffffbd}
-	must(t, ask(jnserver.QJournalProtocol, own, "format", &pb.FormatRequestProto{Jid: jid, NsInfo: c.namespace(nil)},
+	jt.Must(t, ask(jnserver.QJournalProtocol, own, "format", &pb.FormatRequestProto{Jid: jid, NsInfo: c.namespace(nil)},
 		&pb.FormatResponseProto{})) // which only NameNodes call
 	for _, q := range []struct {
 		protocol, method string
@@ -212,7 +213,7 @@ func TestRejectSelfCalls(t *testing.T) {
 // TestInterQJournalProtocol: getStorageInfo for an unformatted journal returns the same bytes as Hadoop 3.5.0, and
 // getEditLogManifestFromJournal behaves like getEditLogManifest.
 func TestInterQJournalProtocol(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
 	s := &hadooprpc.Server{}
 	for _, p := range n.Protocols() {
 		s.Register(p)
@@ -222,11 +223,11 @@ func TestInterQJournalProtocol(t *testing.T) {
 	ask := func() *pb.StorageInfoProto {
 		t.Helper()
 		info := &pb.StorageInfoProto{}
-		must(t, client.Call(t.Context(), "getStorageInfo", &pb.GetStorageInfoRequestProto{Jid: jid}, info))
+		jt.Must(t, client.Call(t.Context(), "getStorageInfo", &pb.GetStorageInfoRequestProto{Jid: jid}, info))
 		return info
 	}
 	raw, err := proto.MarshalOptions{Deterministic: true}.Marshal(ask())
-	must(t, err)
+	jt.Must(t, err)
 	if got := hex.EncodeToString(raw); got != "080010001a002000" {
 		t.Errorf("unformatted: %s", got)
 	}
@@ -238,11 +239,11 @@ func TestInterQJournalProtocol(t *testing.T) {
 
 	caller := newClient(t, n)
 	c := nameNode(t, caller, "ns1")
-	must(t, caller.Call(t.Context(), "format", &pb.FormatRequestProto{Jid: jid, NsInfo: c.namespace(nil)}, &pb.FormatResponseProto{}))
+	jt.Must(t, caller.Call(t.Context(), "format", &pb.FormatRequestProto{Jid: jid, NsInfo: c.namespace(nil)}, &pb.FormatResponseProto{}))
 	if got := ask(); !proto.Equal(got, c.storageInfo(nil)) {
 		t.Errorf("storage info %s", got)
 	}
-	must(t, client.Call(t.Context(), "getEditLogManifestFromJournal", manifest, answer))
+	jt.Must(t, client.Call(t.Context(), "getEditLogManifestFromJournal", manifest, answer))
 	if answer.Manifest == nil || int64(answer.Manifest.GetCommittedTxnId()) != -12345 || answer.GetFromURL() == "" {
 		t.Errorf("manifest %s", answer)
 	}
@@ -257,13 +258,13 @@ func TestOneConnectionWhileADiskHangs(t *testing.T) {
 		"newEpoch":           func(c *rpcClient) string { return c.newEpoch(2, nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := newGate()
+			g := jt.NewGate()
 			n := newNode(t, newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
-				if strings.HasPrefix(op.Path, journalRoot) && op.Kind != "stat" && op.Kind != "open" && op.Kind != "close" {
+				if strings.HasPrefix(op.Path, jt.Root) && op.Kind != "stat" && op.Kind != "open" && op.Kind != "close" {
 					g.Pass() // what writes, syncs or changes names
 				}
 				return nil
-			}), noFetch))
+			}), jt.NoFetch))
 			client := serveTCP(t, n)
 			mine := nameNode(t, client, "ns1")
 			other := &rpcClient{t: t, client: client, jid: "ns2", layoutVersion: mine.layoutVersion}
@@ -289,7 +290,7 @@ func TestOneConnectionWhileADiskHangs(t *testing.T) {
 				close(g.Open)
 			})
 			for range 2 { // the answers must not depend on who reads the connection
-				ok(mine.cTime(), mine.canRollBack(layout))
+				ok(mine.cTime(), mine.canRollBack(jt.Layout))
 				ok(other.heartbeat(other.info(1, 3)), other.journalState(), other.manifest(1, true))
 			}
 			ok(other.edits(other.info(1, 3), 1, 4, 8), other.finalize(1, 1, 8), other.newEpoch(2, nil), other.start(2, 9))
@@ -310,18 +311,18 @@ func serveTCP(t *testing.T, n *jnserver.Node) *hadooprpc.Client {
 		s.Register(p)
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	jt.Must(t, err)
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(l) }()
 	client, err := hadooprpc.Dial(t.Context(), l.Addr().String(), hadooprpc.ClientConfig{
 		Protocol: jnserver.QJournalProtocol, User: "hdfs", PingInterval: -1,
 	})
-	must(t, err)
+	jt.Must(t, err)
 	t.Cleanup(func() {
 		_ = client.Close()
 		s.Close()
 		t.Logf("the server ended: %v", <-served)
-		must(t, s.Wait(context.Background()))
+		jt.Must(t, s.Wait(context.Background()))
 	})
 	return client
 }

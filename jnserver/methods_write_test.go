@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )
@@ -14,7 +16,7 @@ import (
 // TestBadTransactionCounts: a number of transactions that is negative in Java, or reaches beyond the last txid, is
 // refused and changes nothing.
 func TestBadTransactionCounts(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1)
 	const refused = "FAIL java.lang.IllegalArgumentException Bad number of transactions"
@@ -61,20 +63,20 @@ func (f writeSpyFile) WriteAt(p []byte, off int64) (int, error) {
 func TestWriteDoesNotCopy(t *testing.T) {
 	var wrote [][]byte
 	fsys := writeSpyFS{memfs.NewMem(), func(p []byte) { wrote = append(wrote, p) }}
-	j, w := writtenJournal(t, newEnv(fsys, noFetch))
-	b := newBatch(4, 9, 30000)
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(fsys, jt.NoFetch))
+	b := jt.Writes(4, 9, 30000)
 	if len(b.Records) >= 1<<20 {
 		t.Fatal("the batch is for a file without more padding")
 	}
 	wrote = nil
-	must(t, j.Write(w.Info(), b))
+	jt.Must(t, j.Write(w.Info(), b))
 	if len(wrote) != 1 || len(wrote[0]) != len(b.Records) || &wrote[0][0] != &b.Records[0] {
 		t.Errorf("%d writes; the batch was copied", len(wrote))
 	}
 	// What does not fit is preceded by padding, and still written at once.
-	big := newBatch(4, 30001, 150000)
+	big := jt.Writes(4, 30001, 150000)
 	wrote = nil
-	must(t, j.Write(w.Info(), big))
+	jt.Must(t, j.Write(w.Info(), big))
 	last := wrote[len(wrote)-1]
 	if len(last) != len(big.Records) || &last[0] != &big.Records[0] {
 		t.Error("a large batch was cut or copied")
@@ -94,16 +96,16 @@ func TestWriteDoesNotCopy(t *testing.T) {
 func TestFormatOfWipedNode(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		peers         *fakePeers
+		peers         *jt.Peers
 		force         bool
 		wantsWithheld bool
 	}{
-		{"another has promised", &fakePeers{Highest: 7, Promised: errors.New("jn2 has promised 7")}, false, true},
-		{"none has", &fakePeers{Promised: errors.New("jn2 is not formatted")}, false, false},
-		{"all are to be formatted", &fakePeers{Highest: 7, Promised: errors.New("jn2 has promised 7")}, true, false},
+		{"another has promised", &jt.Peers{Highest: 7, Promised: errors.New("jn2 has promised 7")}, false, true},
+		{"none has", &jt.Peers{Promised: errors.New("jn2 is not formatted")}, false, false},
+		{"all are to be formatted", &jt.Peers{Highest: 7, Promised: errors.New("jn2 has promised 7")}, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			cfg := newConfig(memfs.NewMem(), noFetch)
+			cfg := newConfig(memfs.NewMem(), jt.NoFetch)
 			cfg.Peers = c.peers
 			n := newNode(t, cfg)
 			client := nameNode(t, newClient(t, n), "ns1")
@@ -111,8 +113,8 @@ func TestFormatOfWipedNode(t *testing.T) {
 				t.Fatal(got)
 			}
 			j, err := n.Journal("ns1", "")
-			must(t, err)
-			wantWithheld(t, j, c.wantsWithheld)
+			jt.Must(t, err)
+			jt.WantWithheld(t, j, c.wantsWithheld)
 		})
 	}
 }
@@ -120,16 +122,16 @@ func TestFormatOfWipedNode(t *testing.T) {
 // TestFormatDuringNewEpoch: newEpoch fails without promising the epoch if the journal is formatted while the call
 // is querying the peers.
 func TestFormatDuringNewEpoch(t *testing.T) {
-	peers := &fakePeers{Highest: 2, Promised: errors.New("jn3 has promised 2")}
-	_, mem, env := wipedJournal(t, peers)
-	cfg := newConfig(cloneWithoutLoss(mem), noFetch)
+	peers := &jt.Peers{Highest: 2, Promised: errors.New("jn3 has promised 2")}
+	_, mem, env := jnservertest.Wiped(t, peers)
+	cfg := newConfig(jt.Everything(mem), jt.NoFetch)
 	cfg.Peers, cfg.LockOwner = peers, env.LockOwner
 	n := newNode(t, cfg)
 	j, err := n.Journal("ns1", "")
-	must(t, err)
-	must(t, j.LearnPromise(2))
+	jt.Must(t, err)
+	jt.Must(t, j.LearnPromise(2))
 	peers.Meantime = func() {
-		request := formatRequest()
+		request := jt.FormatRequest()
 		request.Force = new(true)
 		if err := j.Format(request); err != nil {
 			t.Error(err)
@@ -143,9 +145,9 @@ func TestFormatDuringNewEpoch(t *testing.T) {
 // TestFencedWriterAtWipedNode: a node that has lost its disk learns its peers' promised epoch, and so rejects a
 // NameNode that they have fenced.
 func TestFencedWriterAtWipedNode(t *testing.T) {
-	peers := &fakePeers{Highest: 2, Promised: errors.New("jn3 has promised 2")}
-	_, mem, env := wipedJournal(t, peers)
-	cfg := newConfig(cloneWithoutLoss(mem), noFetch)
+	peers := &jt.Peers{Highest: 2, Promised: errors.New("jn3 has promised 2")}
+	_, mem, env := jnservertest.Wiped(t, peers)
+	cfg := newConfig(jt.Everything(mem), jt.NoFetch)
 	cfg.Peers = peers
 	cfg.LockOwner = env.LockOwner
 	n := newNode(t, cfg)
@@ -154,12 +156,12 @@ func TestFencedWriterAtWipedNode(t *testing.T) {
 		t.Errorf("the fenced writer: %s", got)
 	}
 	j, err := n.Journal("ns1", "")
-	must(t, err)
-	wantWithheld(t, j, true)
+	jt.Must(t, err)
+	jt.WantWithheld(t, j, true)
 	if got := client.start(2, 4); !strings.HasPrefix(got, "OK") {
 		t.Errorf("the present writer: %s", got)
 	}
-	wantWithheld(t, j, false)
+	jt.WantWithheld(t, j, false)
 }
 
 // TestWriterAtWipedNode: on a node that has lost its disk, every startLogSegment and acceptRecovery queries the peers.
@@ -169,15 +171,15 @@ func TestWriterAtWipedNode(t *testing.T) {
 		"startLogSegment": func(c *rpcClient, epoch uint64) string { return c.start(epoch, 4) },
 		"acceptRecovery":  func(c *rpcClient, epoch uint64) string { return c.accept(c.info(epoch, 0), 1, 4, true, "http://jn2/x") },
 	} {
-		peers := &fakePeers{Highest: 3, Unheard: errors.New("jn3 is silent")}
-		_, mem, env := wipedJournal(t, peers)
+		peers := &jt.Peers{Highest: 3, Unheard: errors.New("jn3 is silent")}
+		_, mem, env := jnservertest.Wiped(t, peers)
 		var disk *memfs.Mem
 		connect := func(on *memfs.Mem) *rpcClient {
-			cfg := newConfig(on, fetchBytes(segmentFile(1, 4)))
+			cfg := newConfig(on, jt.FetchBytes(jt.SegmentFile(1, 4)))
 			disk, cfg.Peers, cfg.LockOwner = on, peers, env.LockOwner
 			return nameNode(t, newClient(t, newNode(t, cfg)), "ns1")
 		}
-		client := connect(cloneWithoutLoss(mem))
+		client := connect(jt.Everything(mem))
 		want := func(epoch uint64, part string) {
 			t.Helper()
 			if got := call(client, epoch); !strings.Contains(got, part) {

@@ -11,6 +11,7 @@ import (
 
 	"gojn/internal/base/jmx"
 	"gojn/jnserver"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
@@ -19,7 +20,7 @@ import (
 func capturedBeans(t *testing.T) map[string]*orderedBean {
 	t.Helper()
 	text, err := os.ReadFile("testdata/hadoop-3.4.2/jmx-journal-beans.json")
-	must(t, err)
+	jt.Must(t, err)
 	return parseBeans(t, text)
 }
 
@@ -31,11 +32,11 @@ type orderedBean struct {
 func parseBeans(t *testing.T, text []byte) map[string]*orderedBean {
 	t.Helper()
 	var doc struct{ Beans []json.RawMessage }
-	must(t, json.Unmarshal(text, &doc))
+	jt.Must(t, json.Unmarshal(text, &doc))
 	out := make(map[string]*orderedBean)
 	for _, raw := range doc.Beans {
 		b := &orderedBean{values: make(map[string]any)}
-		must(t, json.Unmarshal(raw, &b.values))
+		jt.Must(t, json.Unmarshal(raw, &b.values))
 		dec := json.NewDecoder(strings.NewReader(string(raw)))
 		for depth := 0; ; {
 			token, err := dec.Token()
@@ -60,9 +61,9 @@ func parseBeans(t *testing.T, text []byte) map[string]*orderedBean {
 // counts after the same calls.
 func TestBeansLikeJava(t *testing.T) {
 	java := capturedBeans(t)
-	cfg := newConfig(memfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
 	cfg.EditsCache = 1 << 20
-	now := cfg.Clock.(*clock)
+	now := cfg.Clock.(*jt.Clock)
 	n := newNode(t, cfg)
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _ = c.format(false, nil), c.newEpoch(1, nil)
@@ -88,7 +89,7 @@ func TestBeansLikeJava(t *testing.T) {
 	info := jnserver.NodeInfo{HostName: "vm", HostAndPort: "localhost:21110", Version: "3.4.2, r84e8b89ee2ebe6923691205b9e171badde7a495c"}
 	show := func() map[string]*orderedBean {
 		text, err := jmx.Query(n.Beans(info), "", false, jmx.Options{})
-		must(t, err)
+		jt.Must(t, err)
 		return parseBeans(t, text)
 	}
 	first := show()
@@ -123,8 +124,8 @@ func TestBeansLikeJava(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]string{
-		"BytesWritten":         fmt.Sprint(float64(19 * frameLen)),
-		"BytesServedViaRpc":    fmt.Sprint(float64(8 + 19*frameLen)),
+		"BytesWritten":         fmt.Sprint(float64(19 * jt.FrameLen)),
+		"BytesServedViaRpc":    fmt.Sprint(float64(8 + 19*jt.FrameLen)),
 		"LastJournalTimestamp": fmt.Sprint(float64(now.Now().Add(-75 * time.Second).UnixMilli())),
 	} {
 		if got := fmt.Sprint(ours[journal].values[name]); got != want {
@@ -143,8 +144,8 @@ func TestBeansLikeJava(t *testing.T) {
 // (Java Journal.getCurrentLagTxns).
 func TestJournalGauges(t *testing.T) {
 	mem := memfs.NewMem()
-	must(t, mem.MkdirAll(editsDir+"/empty/current", 0o755))
-	n := newNode(t, newConfig(mem, noFetch))
+	jt.Must(t, mem.MkdirAll(jt.EditsDir+"/empty/current", 0o755))
+	n := newNode(t, newConfig(mem, jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _, _ = c.format(false, nil), c.newEpoch(4, nil), c.start(4, 1)
 	_ = c.edits(c.info(4, -1), 1, 1, 3)

@@ -9,7 +9,9 @@ import (
 	"testing"
 
 	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -17,20 +19,22 @@ import (
 // TestReadersNeverWait: while a call is blocked on the disk or on a download, the journal can still be read and other
 // journals can still be written.
 func TestReadersNeverWait(t *testing.T) {
-	for name, hang := range map[string]func(t *testing.T, j *jnserver.Journal, w *writer) error{
-		"write": func(_ *testing.T, j *jnserver.Journal, w *writer) error { return j.Write(w.Info(), newBatch(4, 9, 10)) },
-		"fetch": func(t *testing.T, j *jnserver.Journal, w *writer) error {
+	for name, hang := range map[string]func(t *testing.T, j *jnserver.Journal, w *jt.Writer) error{
+		"write": func(_ *testing.T, j *jnserver.Journal, w *jt.Writer) error {
+			return j.Write(w.Info(), jt.Writes(4, 9, 10))
+		},
+		"fetch": func(t *testing.T, j *jnserver.Journal, w *jt.Writer) error {
 			return j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 9, InProgress: true}, "x")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := newGate()
-			fetch := fetchFunc(func(ctx context.Context, url string, dst io.Writer) (int64, error) {
+			g := jt.NewGate()
+			fetch := jt.FetchFunc(func(ctx context.Context, url string, dst io.Writer) (int64, error) {
 				g.Pass()
-				return fetchBytes(segmentFile(4, 9))(ctx, url, dst)
+				return jt.FetchBytes(jt.SegmentFile(4, 9))(ctx, url, dst)
 			})
 			fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
-				if name == "write" && op.Kind == "syncdata" && strings.HasPrefix(op.Path, journalRoot) {
+				if name == "write" && op.Kind == "syncdata" && strings.HasPrefix(op.Path, jt.Root) {
 					g.Pass()
 				}
 				return nil
@@ -46,10 +50,10 @@ func TestReadersNeverWait(t *testing.T) {
 				}
 			}
 			j, err := n.Journal("ns1", "")
-			must(t, err)
+			jt.Must(t, err)
 			other, err := n.Journal("ns2", "")
-			must(t, err)
-			w := &writer{Epoch: 1, Serial: 100}
+			jt.Must(t, err)
+			w := &jt.Writer{Epoch: 1, Serial: 100}
 			before := *j.Snapshot()
 			g.Armed.Store(true)
 			done := make(chan error, 1)
@@ -72,7 +76,7 @@ func TestReadersNeverWait(t *testing.T) {
 					if err != nil || m.String() != "[[1,3], [4,8]] CommittedTxId: 3" {
 						t.Errorf("manifest %s %v", m, err)
 					}
-					if scan, err := readSegment(t, j, 4); err != nil || scan.End != 8 {
+					if scan, err := jt.ReadSegment(t, j, 4); err != nil || scan.End != 8 {
 						t.Errorf("segment 4 ends at %d, %v", scan.End, err)
 					}
 					if beans := n.Beans(jnserver.NodeInfo{}); len(beans) != 3 {
@@ -87,17 +91,17 @@ func TestReadersNeverWait(t *testing.T) {
 				})
 			}
 			readers.Wait()
-			must(t, other.Write((&writer{Epoch: 1, Serial: 200}).Info(), newBatch(4, 9, 10)))
-			must(t, other.Heartbeat((&writer{Epoch: 1, Serial: 300}).Info()))
+			jt.Must(t, other.Write((&jt.Writer{Epoch: 1, Serial: 200}).Info(), jt.Writes(4, 9, 10)))
+			jt.Must(t, other.Heartbeat((&jt.Writer{Epoch: 1, Serial: 300}).Info()))
 			close(g.Open)
-			must(t, <-done)
+			jt.Must(t, <-done)
 		})
 	}
 }
 
 // TestManifestDuringWrites: during writes, a manifest lists only transactions that can be read from the segment file.
 func TestManifestDuringWrites(t *testing.T) {
-	j, w := writtenJournal(t, newEnv(memfs.NewMem(), noFetch))
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 {
@@ -114,7 +118,7 @@ func TestManifestDuringWrites(t *testing.T) {
 					t.Errorf("the manifest went back from %d to %d", last, end.Last)
 				}
 				last = end.Last
-				if scan, err := readSegment(t, j, end.First); err != nil || scan.End < end.Last {
+				if scan, err := jt.ReadSegment(t, j, end.First); err != nil || scan.End < end.Last {
 					t.Errorf("the manifest promises %s, the segment ends at %d, %v", end, scan.End, err)
 					return
 				}
@@ -128,12 +132,12 @@ func TestManifestDuringWrites(t *testing.T) {
 	}
 	first := storage.TxID(4)
 	for tx := storage.TxID(9); tx < 150; tx++ {
-		must(t, j.Write(w.Info(), newBatch(first, tx, tx)))
+		jt.Must(t, j.Write(w.Info(), jt.Writes(first, tx, tx)))
 		w.Committed = tx
 		if tx%20 == 0 {
-			must(t, j.FinalizeLogSegment(w.Info(), first, tx))
+			jt.Must(t, j.FinalizeLogSegment(w.Info(), first, tx))
 			first = tx + 1
-			must(t, j.StartLogSegment(w.Info(), first, layout))
+			jt.Must(t, j.StartLogSegment(w.Info(), first, jt.Layout))
 		}
 	}
 	close(stop)
@@ -145,15 +149,15 @@ func TestManifestDuringWrites(t *testing.T) {
 func TestNodeClose(t *testing.T) {
 	mem := memfs.NewMem()
 	for _, jid := range []string{"ns1", "ns2", "ns3"} {
-		copyFixture(t, mem, "3.4.2", editsDir+"/"+jid+"/current")
+		jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/"+jid+"/current")
 	}
-	g := newGate()
+	g := jt.NewGate()
 	n := newNode(t, newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if op.Kind == "lock" && strings.Contains(op.Path, "ns3") {
 			g.Pass()
 		}
 		return nil
-	}), noFetch))
+	}), jt.NoFetch))
 	for _, jid := range []string{"ns1", "ns2"} {
 		if _, err := n.Journal(jid, ""); err != nil {
 			t.Fatal(err)
@@ -166,7 +170,7 @@ func TestNodeClose(t *testing.T) {
 		late <- err
 	}()
 	<-g.Arrived
-	must(t, n.Close())
+	jt.Must(t, n.Close())
 	close(g.Open)
 	if err := <-late; err == nil {
 		t.Error("a journal was opened after Close")
@@ -174,8 +178,8 @@ func TestNodeClose(t *testing.T) {
 	if _, err := n.Journal("ns1", ""); err == nil || !strings.Contains(err.Error(), "stopping") {
 		t.Errorf("a journal after Close: %v", err)
 	}
-	must(t, n.Close())
-	next := newNode(t, newConfig(mem, noFetch))
+	jt.Must(t, n.Close())
+	next := newNode(t, newConfig(mem, jt.NoFetch))
 	for _, jid := range []string{"ns1", "ns2", "ns3"} {
 		if _, err := next.Journal(jid, ""); err != nil {
 			t.Errorf("the next process: %v", err)
@@ -185,7 +189,7 @@ func TestNodeClose(t *testing.T) {
 
 // TestConcurrentJournals: several clients can use several journals concurrently.
 func TestConcurrentJournals(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
 	client := newClient(t, n)
 	var clients sync.WaitGroup
 	for i := range 6 {
@@ -209,6 +213,6 @@ func TestConcurrentJournals(t *testing.T) {
 		t.Errorf("%d journals", got)
 	}
 	for _, j := range n.Journals() {
-		checkReadable(t, j.ID()+": ", j)
+		jt.CheckReadable(t, j.ID()+": ", j)
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs/memfs"
 )
@@ -17,8 +19,8 @@ import (
 // TestOpenedOnce: concurrent first calls for a journal open it only once.
 func TestOpenedOnce(t *testing.T) {
 	mem := memfs.NewMem()
-	copyFixture(t, mem, "3.4.2", journalRoot+"/current")
-	g := newGate()
+	jnservertest.CopyFixture(t, mem, "3.4.2", jt.Root+"/current")
+	g := jt.NewGate()
 	var locks atomic.Int64
 	n := newNode(t, newConfig(memfs.Inject(mem, func(op memfs.Op) error {
 		if op.Kind == "lock" {
@@ -26,7 +28,7 @@ func TestOpenedOnce(t *testing.T) {
 			g.Pass()
 		}
 		return nil
-	}), noFetch))
+	}), jt.NoFetch))
 	g.Armed.Store(true)
 	journals := make(chan *jnserver.Journal, 8)
 	ask := func() {
@@ -60,8 +62,8 @@ func TestOpenedOnce(t *testing.T) {
 // TestUnknownJournals: calls for nonexistent journals create no files and register no journals or beans.
 func TestUnknownJournals(t *testing.T) {
 	mem := memfs.NewMem()
-	must(t, mem.MkdirAll(editsDir, 0o755))
-	cfg := newConfig(mem, noFetch)
+	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
+	cfg := newConfig(mem, jt.NoFetch)
 	cfg.EditsCache = 1 << 20
 	n := newNode(t, cfg)
 	c := nameNode(t, newClient(t, n), "")
@@ -73,7 +75,7 @@ func TestUnknownJournals(t *testing.T) {
 			{c.manifest(1, true), notFormatted + ".."},
 			{c.journaledEdits(1, 5), "OK txnCount: 0"},
 			{c.cTime(), "FAIL java.io.FileNotFoundException .."},
-			{c.canRollBack(layout), "FAIL java.io.FileNotFoundException .."},
+			{c.canRollBack(jt.Layout), "FAIL java.io.FileNotFoundException .."},
 			{c.heartbeat(c.info(1, 5)), notFormatted + ".."},
 			{c.newEpoch(1, nil), notFormatted + ".."},
 			{c.edits(c.info(1, -1), 1, 1, 1), notFormatted + ".."},
@@ -94,7 +96,7 @@ func TestUnknownJournals(t *testing.T) {
 			}
 		}
 	}
-	if got := dirNames(t, mem, editsDir); len(got) != 0 {
+	if got := jt.Names(t, mem, jt.EditsDir); len(got) != 0 {
 		t.Errorf("created %v", got)
 	}
 	if len(n.Journals()) != 0 || len(n.Failed()) != 0 || len(n.Health()) != 0 || len(n.Beans(jnserver.NodeInfo{})) != 1 {
@@ -124,7 +126,7 @@ func TestRefusedFormatDuringAnotherFormat(t *testing.T) {
 			<-forgotten
 		}
 		return nil
-	}), noFetch)
+	}), jt.NoFetch)
 	cfg.Audit = func(r jnserver.AuditRecord) {
 		if r.Err != nil {
 			close(refused)
@@ -157,7 +159,7 @@ func TestRefusedFormatDuringAnotherFormat(t *testing.T) {
 		t.Errorf("format: %s", got)
 	}
 	j, err := n.Journal("ns1", "")
-	must(t, err)
+	jt.Must(t, err)
 	if !j.Snapshot().Formatted() {
 		t.Error("not formatted")
 	}
@@ -167,31 +169,31 @@ func TestRefusedFormatDuringAnotherFormat(t *testing.T) {
 // repaired or removed.
 func TestFailedJournals(t *testing.T) {
 	mem := memfs.NewMem()
-	n := newNode(t, newConfig(mem, noFetch))
-	copyFixture(t, mem, "3.4.2", journalRoot+"/current")
-	version := journalRoot + "/current/VERSION"
-	good := readFrom(t, mem, version)
+	n := newNode(t, newConfig(mem, jt.NoFetch))
+	jnservertest.CopyFixture(t, mem, "3.4.2", jt.Root+"/current")
+	version := jt.Root + "/current/VERSION"
+	good := jt.ReadFile(t, mem, version)
 	fail := func() {
 		t.Helper()
-		writeTo(t, mem, version, []byte("layoutVersion=-67\n"))
+		jt.WriteFile(t, mem, version, []byte("layoutVersion=-67\n"))
 		for range 2 {
 			_, err := n.Journal("ns1", "")
-			wantError(t, err, javaerr.InconsistentFSState, "file VERSION has namespaceID missing")
+			jt.WantError(t, err, javaerr.InconsistentFSState, "file VERSION has namespaceID missing")
 		}
 		if h := n.Health(); len(h) != 1 || h[0].JournalID != "ns1" || h[0].OpenError == nil || len(n.Failed()) != 1 {
 			t.Fatalf("health %v", h)
 		}
 	}
 	fail()
-	must(t, mem.Rename(journalRoot, editsDir+"/elsewhere"))
+	jt.Must(t, mem.Rename(jt.Root, jt.EditsDir+"/elsewhere"))
 	if j, err := n.Journal("ns1", ""); err != nil || j.Snapshot().Formatted() || len(n.Health()) != 0 {
 		t.Errorf("health of a journal that is gone: %v, %v", n.Health(), err)
 	}
-	must(t, mem.Rename(editsDir+"/elsewhere", journalRoot))
+	jt.Must(t, mem.Rename(jt.EditsDir+"/elsewhere", jt.Root))
 	fail()
-	writeTo(t, mem, version, good)
+	jt.WriteFile(t, mem, version, good)
 	j, err := n.Journal("ns1", "")
-	must(t, err)
+	jt.Must(t, err)
 	if epoch, err := j.LastPromisedEpoch(); err != nil || epoch != 2 {
 		t.Errorf("state %d %v", epoch, err)
 	}
@@ -204,10 +206,10 @@ func TestFailedJournals(t *testing.T) {
 // error.
 func TestFailedJournalsBounded(t *testing.T) {
 	mem := memfs.NewMem()
-	n := newNode(t, newConfig(mem, noFetch))
+	n := newNode(t, newConfig(mem, jt.NoFetch))
 	for i := range 300 {
 		jid := fmt.Sprint("bad", i)
-		writeTo(t, mem, editsDir+"/"+jid+"/current/VERSION", nil)
+		jt.WriteFile(t, mem, jt.EditsDir+"/"+jid+"/current/VERSION", nil)
 		if _, err := n.Journal(jid, ""); err == nil {
 			t.Fatal("opened")
 		}
@@ -215,9 +217,9 @@ func TestFailedJournalsBounded(t *testing.T) {
 	if failed := n.Failed(); len(failed) != 256 {
 		t.Errorf("%d failed journals are remembered", len(failed))
 	}
-	lock, err := mem.OpenFile(editsDir+"/bad0/in_use.lock", os.O_RDWR|os.O_CREATE, 0o644)
-	must(t, err)
-	must(t, lock.Lock())
+	lock, err := mem.OpenFile(jt.EditsDir+"/bad0/in_use.lock", os.O_RDWR|os.O_CREATE, 0o644)
+	jt.Must(t, err)
+	jt.Must(t, lock.Lock())
 	defer func() { _ = lock.Close() }()
 	_, err = n.Journal("bad0", "")
 	if got := n.Failed()["bad0"]; !errors.Is(got, err) || !strings.Contains(got.Error(), "locked") {
@@ -227,7 +229,7 @@ func TestFailedJournalsBounded(t *testing.T) {
 
 // TestLongNameservice: a nameservice of more than 255 bytes is not remembered, and so not sent to other nodes.
 func TestLongNameservice(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
 	c := newClient(t, n)
 	jid, longest, long := "ns1", strings.Repeat("x", 255), strings.Repeat("x", 1<<20)
 	nn := nameNode(t, c, jid)
@@ -236,7 +238,7 @@ func TestLongNameservice(t *testing.T) {
 	}
 	for _, name := range []struct{ named, want string }{{"east", "east"}, {long, "east"}, {longest + "x", "east"}, {longest, longest}} {
 		req := &pb.IsFormattedRequestProto{Jid: &pb.JournalIdProto{Identifier: &jid}, NameServiceId: &name.named}
-		must(t, c.Call(t.Context(), "isFormatted", req, &pb.IsFormattedResponseProto{}))
+		jt.Must(t, c.Call(t.Context(), "isFormatted", req, &pb.IsFormattedResponseProto{}))
 		if got := n.Nameservice(jid); got != name.want {
 			t.Errorf("after one of %d bytes: %.300s", len(name.named), got)
 		}

@@ -8,14 +8,15 @@ import (
 	"time"
 
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
 // TestParticipationEvents: an event is emitted when a journal starts or stops receiving edits, but not for a roll. A
 // NameNode is considered stopped if it finalizes a segment and starts no other for a while.
 func TestParticipationEvents(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), noFetch)
-	now := cfg.Clock.(*clock)
+	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+	now := cfg.Clock.(*jt.Clock)
 	var got []string
 	cfg.Events = func(_ string, e journal.Event) {
 		switch e := e.(type) {
@@ -63,7 +64,7 @@ func TestParticipationEvents(t *testing.T) {
 // no more edits.
 func TestEmptiedDirectoryStopsWriting(t *testing.T) {
 	mem := memfs.NewMem()
-	n := newNode(t, newConfig(mem, noFetch))
+	n := newNode(t, newConfig(mem, jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1)
 	root := n.Journals()[0].Snapshot().Root

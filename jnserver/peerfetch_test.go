@@ -12,7 +12,7 @@ import (
 	"gojn/jnserver/extension/fetch"
 	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -20,7 +20,7 @@ import (
 // TestSync_OnlyCommitted: a segment is installed only if it is known to be committed. The peers' committed txid is used
 // only by a wiped node that has none of its own, and is never stored.
 func TestSync_OnlyCommitted(t *testing.T) {
-	j := openJournal(t, newEnvJournal(memfs.NewMem(), noFetchJournal))
+	j := jnservertest.Open(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
 	base, err := j.SyncBase()
 	if javaerr.ClassOf(err) != javaerr.JournalNotFormatted {
 		t.Errorf("unformatted: %v", err)
@@ -28,36 +28,36 @@ func TestSync_OnlyCommitted(t *testing.T) {
 	if _, err := j.BeginSync(base, storage.Range{First: 1, Last: 3}); javaerr.ClassOf(err) != javaerr.JournalNotFormatted {
 		t.Errorf("unformatted: %v", err)
 	}
-	mustJournal(t, j.FormatLikePeer(fixtureInfoJournal))
+	jt.Must(t, j.FormatLikePeer(jt.Info))
 	if err := jnservertest.SyncIn(t, j, storage.InvalidTxID, 1, 3); !errors.Is(err, fetch.ErrNotCommitted) {
 		t.Errorf("nothing is known: %v", err)
 	}
-	mustJournal(t, jnservertest.SyncIn(t, j, 3, 1, 3))
+	jt.Must(t, jnservertest.SyncIn(t, j, 3, 1, 3))
 	if s := j.Snapshot(); s.CommittedKnown || s.Highest != 3 {
 		t.Errorf("committed %v %v, highest %d", s.Committed, s.CommittedKnown, s.Highest)
 	}
 	if err := jnservertest.SyncIn(t, j, 5, 4, 6); !errors.Is(err, fetch.ErrNotCommitted) {
 		t.Errorf("a peer knows less: %v", err)
 	}
-	w := &writerJournal{Epoch: 1}
+	w := &jt.Writer{Epoch: 1}
 	w.Committed = 6
-	mustJournal(t, j.Heartbeat(w.Info()))
+	jt.Must(t, j.Heartbeat(w.Info()))
 	if err := jnservertest.SyncIn(t, j, 90, 7, 9); !errors.Is(err, fetch.ErrNotCommitted) {
 		t.Errorf("a peer knows more than this node: %v", err)
 	}
-	mustJournal(t, jnservertest.SyncIn(t, j, 90, 4, 6))
+	jt.Must(t, jnservertest.SyncIn(t, j, 90, 4, 6))
 	m, err := j.EditLogManifest(0, true)
-	mustJournal(t, err)
+	jt.Must(t, err)
 	if m.String() != "[[1,3], [4,6]] CommittedTxId: 6" {
 		t.Error(m)
 	}
-	if scan, err := readSegmentJournal(t, j, 4); err != nil || scan.End != 6 {
+	if scan, err := jt.ReadSegment(t, j, 4); err != nil || scan.End != 6 {
 		t.Errorf("%v, %v", scan, err)
 	}
 
 	// Other nodes may not be formatted yet after a NameNode's format.
-	j = openJournal(t, newEnvJournal(memfs.NewMem(), noFetchJournal))
-	mustJournal(t, j.Format(formatRequestJournal()))
+	j = jnservertest.Open(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+	jt.Must(t, j.Format(jt.FormatRequest()))
 	if err := jnservertest.SyncIn(t, j, 9, 1, 9); !errors.Is(err, fetch.ErrNotCommitted) {
 		t.Errorf("formatted by a NameNode: %v", err)
 	}
@@ -67,7 +67,7 @@ func TestSync_OnlyCommitted(t *testing.T) {
 // NameNode left in progress.
 func TestSync_WithActiveWriter(t *testing.T) {
 	mem := memfs.NewMem()
-	env := newEnvJournal(mem, noFetchJournal)
+	env := jnservertest.NewEnv(mem, jt.NoFetch)
 	var events []string
 	env.Events = func(_ string, e journal.Event) {
 		switch e.(type) {
@@ -75,70 +75,70 @@ func TestSync_WithActiveWriter(t *testing.T) {
 			events = append(events, fmt.Sprintf("%T%v", e, e))
 		}
 	}
-	j, w := written(t, env) // 1-3 finalized, 4 open with 4-8
+	j, w := jnservertest.Written(t, env) // 1-3 finalized, 4 open with 4-8
 	w.Committed = 20
-	mustJournal(t, j.Heartbeat(w.Info()))
+	jt.Must(t, j.Heartbeat(w.Info()))
 	if err := jnservertest.SyncIn(t, j, 90, 4, 8); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("the open one: %v", err)
 	}
 	if err := jnservertest.SyncIn(t, j, 90, 9, 12); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("after the open one: %v", err)
 	}
-	mustJournal(t, j.Write(w.Info(), writes(4, 9, 10))) // and then this node was away
-	mustJournal(t, j.StartLogSegment(w.Info(), 16, layoutJournal))
-	mustJournal(t, j.Write(w.Info(), writes(16, 16, 17)))
-	mustJournal(t, jnservertest.SyncIn(t, j, 90, 4, 12)) // 11 and 12 were finalized without it
-	mustJournal(t, jnservertest.SyncIn(t, j, 90, 13, 15))
-	mustJournal(t, j.Write(w.Info(), writes(16, 18, 19)))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(4, 9, 10))) // and then this node was away
+	jt.Must(t, j.StartLogSegment(w.Info(), 16, jt.Layout))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(16, 16, 17)))
+	jt.Must(t, jnservertest.SyncIn(t, j, 90, 4, 12)) // 11 and 12 were finalized without it
+	jt.Must(t, jnservertest.SyncIn(t, j, 90, 13, 15))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(16, 18, 19)))
 	m, err := j.EditLogManifest(0, true)
-	mustJournal(t, err)
+	jt.Must(t, err)
 	if m.String() != "[[1,3], [4,12], [13,15], [16,19]] CommittedTxId: 20" {
 		t.Error(m)
 	}
 	if s := j.Snapshot(); s.Highest != 19 || s.HighestIn != 16 {
 		t.Errorf("highest %d in %d", s.Highest, s.HighestIn)
 	}
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 16, 19))
-	if !has(t, mem, journalRootJournal+"/current/"+storage.InProgressName(4)+".stale") {
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 16, 19))
+	if !jt.Exists(t, mem, jt.Root+"/current/"+storage.InProgressName(4)+".stale") {
 		t.Error("what was in progress is gone")
 	}
 	want := "journal.SegmentSetAside{edits_inprogress_0000000000000000004 .stale} journal.SegmentSynced{4 12 197} journal.SegmentSynced{13 15 71}"
 	if got := strings.Join(events, " "); got != want {
 		t.Errorf("events %s", got)
 	}
-	wantPrepared(t, j, newWriterJournal(t, j, 2), journal.SegmentState{Start: 4, End: 12})
+	jt.WantPrepared(t, j, jt.NewWriter(t, j, 2), journal.SegmentState{Start: 4, End: 12})
 }
 
 // TestSync_Outdated: a segment that was offered or downloaded before a purge, discard, or format is not installed
 // afterward.
 func TestSync_Outdated(t *testing.T) {
-	j, w := written(t, newEnvJournal(memfs.NewMem(), noFetchJournal))
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
 	base, err := j.SyncBase()
-	mustJournal(t, err)
+	jt.Must(t, err)
 	refused := func(what string, w *fetch.Download) {
 		t.Helper()
 		if refused, err := j.PromoteSynced([]*fetch.Download{w}, 90); err != nil || !errors.Is(refused[0], fetch.ErrSyncSkipped) {
 			t.Errorf("%s: %v, %v", what, refused, err)
 		}
-		mustJournal(t, j.EndSync(w))
+		jt.Must(t, j.EndSync(w))
 	}
 	w.Committed = 12
-	mustJournal(t, j.StartLogSegment(w.Info(), 13, layoutJournal))
+	jt.Must(t, j.StartLogSegment(w.Info(), 13, jt.Layout))
 	purged := jnservertest.WatchedDownload(t, j, 9, 9)
-	mustJournal(t, j.PurgeLogsOlderThan(w.Info(), 10))
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 10))
 	refused("purged", purged)
 
 	discarded := jnservertest.WatchedDownload(t, j, 10, 12)
-	mustJournal(t, j.DiscardSegments(10))
-	w = newWriterJournal(t, j, 2)
+	jt.Must(t, j.DiscardSegments(10))
+	w = jt.NewWriter(t, j, 2)
 	w.Committed = 15 // 10 to 12 were written again while this node missed them
-	mustJournal(t, j.StartLogSegment(w.Info(), 16, layoutJournal))
+	jt.Must(t, j.StartLogSegment(w.Info(), 16, jt.Layout))
 	refused("discarded", discarded)
 
 	force := true
-	r := formatRequestJournal()
+	r := jt.FormatRequest()
 	r.Force = &force
-	mustJournal(t, j.Format(r))
+	jt.Must(t, j.Format(r))
 	if _, err := j.BeginSync(base, storage.Range{First: 9, Last: 12}); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("offered before the format: %v", err)
 	}
@@ -148,27 +148,27 @@ func TestSync_Outdated(t *testing.T) {
 // recovery again. An in-progress segment is not dropped from the index.
 func TestDropMissing(t *testing.T) {
 	mem := memfs.NewMem()
-	env := newEnvJournal(mem, noFetchJournal)
+	env := jnservertest.NewEnv(mem, jt.NoFetch)
 	var missing []string
 	env.Events = func(_ string, e journal.Event) {
 		if v, ok := e.(journal.SegmentsVanished); ok {
 			missing = append(missing, fmt.Sprint(v.Segments))
 		}
 	}
-	j, w := written(t, env)
-	mustJournal(t, mem.Rename(inProgressPath, "/kept"))
-	mustJournal(t, j.DropMissing())
+	j, w := jnservertest.Written(t, env)
+	jt.Must(t, mem.Rename(jt.InProgressPath, "/kept"))
+	jt.Must(t, j.DropMissing())
 	if s := j.Snapshot(); len(s.Segments) != 2 || len(missing) > 0 {
 		t.Errorf("one in progress was removed: segments %v, events %v", s.Segments, missing)
 	}
-	mustJournal(t, mem.Rename("/kept", inProgressPath))
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, mem.Rename("/kept", jt.InProgressPath))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 	w.Committed = 8
-	mustJournal(t, j.Heartbeat(w.Info()))
+	jt.Must(t, j.Heartbeat(w.Info()))
 	before := j.Snapshot().Segments
-	mustJournal(t, mem.Remove(journalRootJournal+"/current/"+storage.FinalizedName(1, 3)))
-	mustJournal(t, mem.Remove(finalizedPath))
-	mustJournal(t, j.DropMissing())
+	jt.Must(t, mem.Remove(jt.Root+"/current/"+storage.FinalizedName(1, 3)))
+	jt.Must(t, mem.Remove(jt.FinalizedPath))
+	jt.Must(t, j.DropMissing())
 	if s := j.Snapshot(); len(s.Segments) != 0 || s.Highest != 8 || s.HighestIn != storage.InvalidTxID {
 		t.Errorf("segments %v, highest txid %d in %d", s.Segments, s.Highest, s.HighestIn)
 	}
@@ -179,10 +179,10 @@ func TestDropMissing(t *testing.T) {
 	if err != nil || len(plan.Fetch) != 2 {
 		t.Errorf("plan %+v, %v", plan, err)
 	}
-	w = wantAbstains(t, j, journal.Missing)
-	mustJournal(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 1, 3))
-	mustJournal(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 4, 8))
-	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8})
+	w = jt.WantAbstains(t, j, journal.Missing)
+	jt.Must(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 1, 3))
+	jt.Must(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 4, 8))
+	jt.WantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8})
 	if s := j.Snapshot(); len(s.Segments) != 2 || s.Highest != 8 || s.HighestIn != 4 {
 		t.Errorf("segments %v, highest txid %d in %d", s.Segments, s.Highest, s.HighestIn)
 	}
@@ -190,16 +190,16 @@ func TestDropMissing(t *testing.T) {
 
 // TestSync_DoesNotBlockWriter: a slow directory sync for downloaded segments does not delay the NameNode's writes.
 func TestSync_DoesNotBlockWriter(t *testing.T) {
-	g := newGateJournal()
-	j, w := written(t, newEnvJournal(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	g := jt.NewGate()
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 		if op.Kind == "syncdir" {
 			g.Pass()
 		}
 		return nil
-	}), noFetchJournal))
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	}), jt.NoFetch))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 	w.Committed = 20
-	mustJournal(t, j.StartLogSegment(w.Info(), 21, layoutJournal))
+	jt.Must(t, j.StartLogSegment(w.Info(), 21, jt.Layout))
 	d := jnservertest.WatchedDownload(t, j, 9, 12)
 	g.Armed.Store(true)
 	done := make(chan error, 1)
@@ -212,14 +212,14 @@ func TestSync_DoesNotBlockWriter(t *testing.T) {
 		t.Error("the writer waits for the directory")
 		close(g.Open)
 	})
-	mustJournal(t, j.Write(w.Info(), writes(21, 21, 22)))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(21, 21, 22)))
 	if s := j.Snapshot(); len(s.Segments) != 3 {
 		t.Errorf("shown before they are durable: %v", s.Segments)
 	}
 	if late.Stop() {
 		close(g.Open)
 	}
-	mustJournal(t, <-done)
+	jt.Must(t, <-done)
 	if s := j.Snapshot(); len(s.Segments) != 4 {
 		t.Errorf("%v", s.Segments)
 	}
@@ -228,18 +228,18 @@ func TestSync_DoesNotBlockWriter(t *testing.T) {
 // TestSync_AfterARollback: a segment below an earlier purge limit is fetched once a rollback or restore has rewound the
 // log to that point.
 func TestSync_AfterARollback(t *testing.T) {
-	for name, goBack := range map[string]func(*jnserver.Journal, *writerJournal) error{
-		"discardSegments": func(j *jnserver.Journal, _ *writerJournal) error { return j.DiscardSegments(4) },
-		"a restore": func(j *jnserver.Journal, w *writerJournal) error {
-			return errors.Join(j.StartLogSegment(w.Info(), 4, layoutJournal), j.Write(w.Info(), writes(4, 4, 4)), j.FinalizeLogSegment(w.Info(), 4, 4))
+	for name, goBack := range map[string]func(*jnserver.Journal, *jt.Writer) error{
+		"discardSegments": func(j *jnserver.Journal, _ *jt.Writer) error { return j.DiscardSegments(4) },
+		"a restore": func(j *jnserver.Journal, w *jt.Writer) error {
+			return errors.Join(j.StartLogSegment(w.Info(), 4, jt.Layout), j.Write(w.Info(), jt.Writes(4, 4, 4)), j.FinalizeLogSegment(w.Info(), 4, 4))
 		},
 	} {
-		j, w := written(t, newEnvJournal(memfs.NewMem(), noFetchJournal))
-		mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-		mustJournal(t, j.PurgeLogsOlderThan(w.Info(), 9))
-		mustJournal(t, goBack(j, w))
+		j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+		jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+		jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 9))
+		jt.Must(t, goBack(j, w))
 		w.Committed = 6
-		mustJournal(t, j.Heartbeat(w.Info()))
+		jt.Must(t, j.Heartbeat(w.Info()))
 		plan, err := j.PlanSync([]fetch.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}, {First: 5, Last: 6}}}})
 		if err != nil || len(plan.Fetch) != 1 || plan.Fetch[0].First != 5 || jnservertest.SyncIn(t, j, 0, 5, 6) != nil {
 			t.Errorf("%s: %+v, %v", name, plan, err)
@@ -250,12 +250,12 @@ func TestSync_AfterARollback(t *testing.T) {
 // TestSync_CommittedTxIDOfFencedWriter: the committed txid in a fenced NameNode's call is used to plan downloads. The
 // txid in a call that is refused for its IPC serial number is not.
 func TestSync_CommittedTxIDOfFencedWriter(t *testing.T) {
-	j, fenced := written(t, newEnvJournal(memfs.NewMem(), noFetchJournal))
-	w := newWriterJournal(t, j, 2)
-	mustJournal(t, j.Heartbeat(w.Info()))
+	j, fenced := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+	w := jt.NewWriter(t, j, 2)
+	jt.Must(t, j.Heartbeat(w.Info()))
 	w.Serial, w.Committed, fenced.Committed = 0, 20, 12
-	wantErrorJournal(t, j.Heartbeat(w.Info()), javaerr.JournalOutOfSync, "IPC serial")
-	wantErrorJournal(t, j.Heartbeat(fenced.Info()), javaerr.IOException, "less than the last promised epoch")
+	jt.WantError(t, j.Heartbeat(w.Info()), javaerr.JournalOutOfSync, "IPC serial")
+	jt.WantError(t, j.Heartbeat(fenced.Info()), javaerr.IOException, "less than the last promised epoch")
 	if plan, err := j.PlanSync(nil); err != nil || plan.Committed != 12 {
 		t.Errorf("%+v, %v", plan, err)
 	}
@@ -264,20 +264,20 @@ func TestSync_CommittedTxIDOfFencedWriter(t *testing.T) {
 // TestSync_Bounds: a segment that ends exactly at the purge limit is installed, but a segment that reaches the open
 // segment is not. A refused download does not affect the downloads after it.
 func TestSync_Bounds(t *testing.T) {
-	env := newEnvJournal(memfs.NewMem(), noFetchJournal)
-	synced := journaltest.RecordEvents[journal.SegmentSynced](&env.Events)
-	j := openJournal(t, env)
-	mustJournal(t, j.Format(formatRequestJournal()))
-	w := &writerJournal{Epoch: 1, Committed: 30}
-	mustJournal(t, j.StartLogSegment(w.Info(), 20, layoutJournal))
-	mustJournal(t, j.PurgeLogsOlderThan(w.Info(), 3))
+	env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
+	synced := jt.RecordEvents[journal.SegmentSynced](&env.Events)
+	j := jnservertest.Open(t, env)
+	jt.Must(t, j.Format(jt.FormatRequest()))
+	w := &jt.Writer{Epoch: 1, Committed: 30}
+	jt.Must(t, j.StartLogSegment(w.Info(), 20, jt.Layout))
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 3))
 	if err := jnservertest.SyncIn(t, j, storage.InvalidTxID, 10, 20); !errors.Is(err, fetch.ErrSyncSkipped) || !strings.Contains(err.Error(), "has segment 20 open") {
 		t.Errorf("up to the open segment: %v", err)
 	}
 	first := jnservertest.WatchedDownload(t, j, 1, 3)
 	for _, downloads := range [][]*fetch.Download{{first}, {first, jnservertest.WatchedDownload(t, j, 4, 6)}} {
 		_, err := j.PromoteSynced(downloads, storage.InvalidTxID)
-		mustJournal(t, err)
+		jt.Must(t, err)
 	}
 	if got := *synced; len(got) != 2 || got[0].Last != 3 || got[1].Last != 6 {
 		t.Errorf("%+v", got)
@@ -286,21 +286,21 @@ func TestSync_Bounds(t *testing.T) {
 
 // TestFetchedSegmentCausesNoMiss: replacing an old in-progress segment with a download leaves later edits in the cache.
 func TestFetchedSegmentCausesNoMiss(t *testing.T) {
-	j, w := written(t, withEdits(newEnvJournal(memfs.NewMem(), noFetchJournal), 1<<20))
+	j, w := jnservertest.Written(t, withEdits(jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
 	w.Committed = 12
-	mustJournal(t, j.StartLogSegment(w.Info(), 13, layoutJournal))
-	mustJournal(t, j.Write(w.Info(), writes(13, 13, 15)))
-	mustJournal(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 4, 12))
-	wantEdits(t, j, 13, 100, 15)
+	jt.Must(t, j.StartLogSegment(w.Info(), 13, jt.Layout))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(13, 13, 15)))
+	jt.Must(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 4, 12))
+	jt.WantEdits(t, j, 13, 100, 15)
 }
 
 // TestReadIntoFetchedSegmentIsCacheMiss: getJournaledEdits reports a cache miss if the requested range extends into a
 // downloaded segment.
 func TestReadIntoFetchedSegmentIsCacheMiss(t *testing.T) {
-	j, w := written(t, withEdits(newEnvJournal(memfs.NewMem(), noFetchJournal), 1<<20))
+	j, w := jnservertest.Written(t, withEdits(jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
 	w.Committed = 9
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	mustJournal(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 9, 9))
-	wantEdits(t, j, 7, 2, 8)
-	wantNoEdits(t, j, 7, javaerr.CacheMiss, "more is finalized")
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 9, 9))
+	jt.WantEdits(t, j, 7, 2, 8)
+	jt.WantNoEdits(t, j, 7, javaerr.CacheMiss, "more is finalized")
 }

@@ -9,7 +9,8 @@ import (
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 	"gojn/jnserver"
-	jt "gojn/jnserver/jnservertest"
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs/memfs"
 )
@@ -23,7 +24,7 @@ func (bubbleClock) Now() time.Time { return time.Now() }
 // fenced.
 func TestPeerEpochIsReportedToNameNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
 		env.Clock = bubbleClock{}
 		n := jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir})
 		jt.Must(t, n.FormatLikePeer("ns1", "", jt.Info))

@@ -10,14 +10,15 @@ import (
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fulldisk"
 	"gojn/jnserver/extension/inspect"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
-	ct "gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs/memfs"
 )
 
-const preparedDir = journalRootJournal + "/gojn.next"
+const preparedDir = jt.Root + "/gojn.next"
 
 // syncCounter is a journal that records its syncs. Its background tasks run between calls.
 type syncCounter struct {
@@ -25,7 +26,7 @@ type syncCounter struct {
 	t      *testing.T
 	mem    *memfs.Mem
 	env    jnserver.Env
-	w      *writerJournal
+	w      *jt.Writer
 	syncs  []string
 	tasks  []func()
 	refuse func(memfs.Op) error
@@ -34,18 +35,18 @@ type syncCounter struct {
 // newSyncCounter returns a journal whose open segment contains txid 1.
 func newSyncCounter(t *testing.T) *syncCounter {
 	t.Helper()
-	c := &syncCounter{t: t, mem: memfs.NewMem(), w: &writerJournal{}, refuse: func(memfs.Op) error { return nil }}
-	c.env = newEnvJournal(memfs.Inject(c.mem, func(op memfs.Op) error {
+	c := &syncCounter{t: t, mem: memfs.NewMem(), w: &jt.Writer{}, refuse: func(memfs.Op) error { return nil }}
+	c.env = jnservertest.NewEnv(memfs.Inject(c.mem, func(op memfs.Op) error {
 		if strings.HasPrefix(op.Kind, "sync") {
 			c.syncs = append(c.syncs, op.Path)
 		}
 		return c.refuse(op)
-	}), noFetchJournal)
+	}), jt.NoFetch)
 	c.env.Reserve, c.env.Background = fulldisk.DefaultReserve, func(task func()) { c.tasks = append(c.tasks, task) }
-	c.Journal = openJournal(t, c.env)
-	mustJournal(t, c.Format(formatRequestJournal()))
+	c.Journal = jnservertest.Open(t, c.env)
+	jt.Must(t, c.Format(jt.FormatRequest()))
 	c.want(6, c.newEpoch()) // one sync for the promise, two for the reserve, one per prepared file
-	c.start(2, 1, layoutJournal)
+	c.start(2, 1, jt.Layout)
 	return c
 }
 
@@ -53,7 +54,7 @@ func newSyncCounter(t *testing.T) *syncCounter {
 // tasks.
 func (c *syncCounter) want(syncs int, err error) {
 	c.t.Helper()
-	if mustJournal(c.t, err); len(c.syncs) != syncs {
+	if jt.Must(c.t, err); len(c.syncs) != syncs {
 		c.t.Errorf("the call has synced %q, want %d syncs", c.syncs, syncs)
 	}
 	c.runBackgroundTasks()
@@ -68,8 +69,8 @@ func (c *syncCounter) runBackgroundTasks() {
 
 func (c *syncCounter) newEpoch() error {
 	c.runBackgroundTasks()
-	c.w = &writerJournal{Epoch: c.w.Epoch + 1}
-	_, _, err := c.NewEpoch(fixtureInfoJournal, c.w.Epoch, "10.0.0.1")
+	c.w = &jt.Writer{Epoch: c.w.Epoch + 1}
+	_, _, err := c.NewEpoch(jt.Info, c.w.Epoch, "10.0.0.1")
 	return err
 }
 
@@ -79,20 +80,20 @@ func (c *syncCounter) start(syncs int, first storage.TxID, layout int32) {
 	c.want(syncs, c.StartLogSegment(c.w.Info(), first, layout))
 	disk, header := c.mem.CrashClone(nil), editlog.AppendHeader(nil, layout)
 	want := slices.Concat(header, bytes.Repeat([]byte{editlog.OpInvalid}, editlog.PreallocateSize-len(header)))
-	if !bytes.Equal(ct.ReadFile(c.t, disk, ct.CurrentDir+storage.InProgressName(first)), want) {
+	if !bytes.Equal(jt.ReadFile(c.t, disk, jt.CurrentDir+storage.InProgressName(first)), want) {
 		c.t.Errorf("segment %d is not a header of layout %d with padding", first, layout)
 	}
-	if got := string(ct.ReadFile(c.t, disk, ct.CurrentDir+storage.WriterName)); got != c.w.Epoch.String()+"\n" {
+	if got := string(jt.ReadFile(c.t, disk, jt.CurrentDir+storage.WriterName)); got != c.w.Epoch.String()+"\n" {
 		c.t.Errorf("the writer's epoch is %q, want %d", got, c.w.Epoch)
 	}
-	c.want(1, c.Write(c.w.Info(), writes(first, first, first)))
+	c.want(1, c.Write(c.w.Info(), jt.Writes(first, first, first)))
 }
 
 func (c *syncCounter) restart() {
-	if mustJournal(c.t, c.Close()); has(c.t, c.mem, preparedDir) {
+	if jt.Must(c.t, c.Close()); jt.Exists(c.t, c.mem, preparedDir) {
 		c.t.Error("a stop has left the prepared files")
 	}
-	c.Journal = openJournal(c.t, c.env)
+	c.Journal = jnservertest.Open(c.t, c.env)
 	c.runBackgroundTasks()
 }
 
@@ -109,32 +110,32 @@ func TestSyncsOfEachCall(t *testing.T) {
 	}
 	c.want(1, c.FinalizeLogSegment(c.w.Info(), 1, 1))
 	c.w.Committed = 1 // the journal's first committed txid needs a new file too
-	c.start(1, 2, layoutJournal)
+	c.start(1, 2, jt.Layout)
 
 	c.want(1, c.newEpoch())
 	recovers(2)
-	c.start(2, 3, layoutJournal)
+	c.start(2, 3, jt.Layout)
 
 	// In a rolling upgrade the segments have an older layout than the NameNode.
 	c.restart()
-	c.start(2, 4, layoutJournal+1)
+	c.start(2, 4, jt.Layout+1)
 	c.restart()
 	c.want(2, c.newEpoch())
 	recovers(4)
-	c.start(2, 5, layoutJournal+1)
+	c.start(2, 5, jt.Layout+1)
 
 	// The node comes from Java, and has missed an election.
-	mustJournal(t, c.mem.Remove(journalRootJournal+"/"+fulldisk.ReserveName))
+	jt.Must(t, c.mem.Remove(jt.Root+"/"+fulldisk.ReserveName))
 	c.restart()
-	c.w = &writerJournal{Epoch: 9}
+	c.w = &jt.Writer{Epoch: 9}
 	c.want(1, c.Heartbeat(c.w.Info()))
 	c.want(0, c.Heartbeat(c.w.Info()))
-	c.start(2, 6, layoutJournal+1)
+	c.start(2, 6, jt.Layout+1)
 
 	// The epoch gains a digit, so both of its files are replaced.
 	c.want(3, c.newEpoch())
 	recovers(6)
-	c.start(2, 7, layoutJournal+1)
+	c.start(2, 7, jt.Layout+1)
 }
 
 // TestPreparedFiles: a prepared file is used only if this process synced it, it is unchanged, and its epoch or layout
@@ -142,14 +143,14 @@ func TestSyncsOfEachCall(t *testing.T) {
 func TestPreparedFiles(t *testing.T) {
 	failing := func(kind string, err error) func(*syncCounter) {
 		return func(c *syncCounter) {
-			mustJournal(c.t, c.mem.RemoveAll(preparedDir))
+			jt.Must(c.t, c.mem.RemoveAll(preparedDir))
 			c.refuse = func(op memfs.Op) error {
 				if op.Kind == kind && strings.HasPrefix(op.Path, preparedDir) {
 					return err
 				}
 				return nil
 			}
-			mustJournal(c.t, c.newEpoch())
+			jt.Must(c.t, c.newEpoch())
 		}
 	}
 	for name, tc := range map[string]struct {
@@ -157,21 +158,21 @@ func TestPreparedFiles(t *testing.T) {
 		layout int32
 		syncs  int
 	}{
-		"another layout":      {func(*syncCounter) {}, layoutJournal - 1, 3},
-		"another epoch":       {func(c *syncCounter) { c.w.Epoch++ }, layoutJournal, 4},
-		"removed":             {func(c *syncCounter) { mustJournal(c.t, c.mem.RemoveAll(preparedDir)) }, layoutJournal, 4},
-		"changed":             {func(c *syncCounter) { ct.WriteFile(c.t, c.mem, preparedDir+"/segment", ct.SegmentFile(2, 5)) }, layoutJournal, 3},
-		"a failed sync":       {failing("sync", &memfs.Lost{Err: errDisk}), layoutJournal, 4},
-		"another file system": {failing("rename", syscall.EXDEV), layoutJournal, 4},
+		"another layout":      {func(*syncCounter) {}, jt.Layout - 1, 3},
+		"another epoch":       {func(c *syncCounter) { c.w.Epoch++ }, jt.Layout, 4},
+		"removed":             {func(c *syncCounter) { jt.Must(c.t, c.mem.RemoveAll(preparedDir)) }, jt.Layout, 4},
+		"changed":             {func(c *syncCounter) { jt.WriteFile(c.t, c.mem, preparedDir+"/segment", jt.SegmentFile(2, 5)) }, jt.Layout, 3},
+		"a failed sync":       {failing("sync", &memfs.Lost{Err: jt.ErrDisk}), jt.Layout, 4},
+		"another file system": {failing("rename", syscall.EXDEV), jt.Layout, 4},
 		"another process": {func(c *syncCounter) {
 			c.restart()
-			ct.WriteFile(c.t, c.mem, preparedDir+"/epoch", []byte("10\n"))
-		}, layoutJournal, 4},
+			jt.WriteFile(c.t, c.mem, preparedDir+"/epoch", []byte("10\n"))
+		}, jt.Layout, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newSyncCounter(t)
 			c.w.Epoch = 9 // The next epoch gains a digit, so the writer's epoch needs a new file.
-			mustJournal(t, c.newEpoch())
+			jt.Must(t, c.newEpoch())
 			tc.harm(c)
 			c.runBackgroundTasks()
 			c.start(tc.syncs, 2, tc.layout)
@@ -184,11 +185,11 @@ func TestPreparedFiles(t *testing.T) {
 func TestPreparedSegmentIsFreedOnAFullDisk(t *testing.T) {
 	for name, needs := range map[string]func(*syncCounter) bool{
 		"edits": func(c *syncCounter) bool {
-			return c.Write(c.w.Info(), journal.Batch{Segment: 1, First: 2, Count: 1, Records: frameWith(2, strings.Repeat("x", 1<<20))}) == nil
+			return c.Write(c.w.Info(), journal.Batch{Segment: 1, First: 2, Count: 1, Records: jt.FrameWith(2, strings.Repeat("x", 1<<20))}) == nil
 		},
 		"the reserve": func(c *syncCounter) bool {
 			c.w.Epoch = 9 // A longer number needs a new file.
-			return c.newEpoch() == nil && c.StartLogSegment(c.w.Info(), 2, layoutJournal) == nil && !c.Snapshot().Space.Reserve.Short()
+			return c.newEpoch() == nil && c.StartLogSegment(c.w.Info(), 2, jt.Layout) == nil && !c.Snapshot().Space.Reserve.Short()
 		},
 		"another journal": func(c *syncCounter) bool { return c.FreeKept() },
 	} {
@@ -199,7 +200,7 @@ func TestPreparedSegmentIsFreedOnAFullDisk(t *testing.T) {
 			}
 			used, _ := c.mem.Used()
 			c.mem.SetSpace(used, 10_000, syscall.ENOSPC)
-			if !needs(c) || has(t, c.mem, preparedDir+"/segment") {
+			if !needs(c) || jt.Exists(t, c.mem, preparedDir+"/segment") {
 				t.Errorf("the space was not given: %+v", c.Snapshot().Space)
 			}
 		})
@@ -225,7 +226,7 @@ func TestPreparedSegmentCountsAsFreeSpace(t *testing.T) {
 			used, inodes := c.mem.Used()
 			c.mem.SetSpace(used+tc.bytes, inodes+tc.inodes, syscall.ENOSPC)
 			c.Inspect(inspect.Trial{}, func() {})
-			space, kept := c.Snapshot().Space, has(t, c.mem, preparedDir+"/segment")
+			space, kept := c.Snapshot().Space, jt.Exists(t, c.mem, preparedDir+"/segment")
 			if space.Full() != tc.full || kept != tc.kept {
 				t.Errorf("the prepared segment is kept: %t, and the problem is: %v", kept, space.Problem)
 			}
@@ -237,15 +238,15 @@ func TestPreparedSegmentCountsAsFreeSpace(t *testing.T) {
 // because Statfs does not reflect quotas.
 func TestReserveBeforePreparedFiles(t *testing.T) {
 	c := newSyncCounter(t)
-	mustJournal(t, c.mem.Remove(journalRootJournal+"/"+fulldisk.ReserveName))
+	jt.Must(t, c.mem.Remove(jt.Root+"/"+fulldisk.ReserveName))
 	c.restart()
 	c.refuse = func(op memfs.Op) error {
 		if op.Kind == "writeat" && strings.HasSuffix(op.Path, fulldisk.ReserveName) {
-			return errDisk
+			return jt.ErrDisk
 		}
 		return nil
 	}
-	if mustJournal(t, c.newEpoch()); has(t, c.mem, preparedDir) {
+	if jt.Must(t, c.newEpoch()); jt.Exists(t, c.mem, preparedDir) {
 		t.Error("files were prepared")
 	}
 }

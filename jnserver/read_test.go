@@ -8,6 +8,7 @@ import (
 
 	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -19,20 +20,20 @@ func TestWhichSegmentsAreScrubbed(t *testing.T) {
 	serve := func(firsts ...storage.TxID) {
 		for _, first := range firsts {
 			r, err := n.J.OpenCopy(first)
-			mustJournal(t, err)
-			mustJournal(t, r.File.Close())
+			jt.Must(t, err)
+			jt.Must(t, r.File.Close())
 		}
 	}
 	want := func(files string, bad int, read func() error) {
 		t.Helper()
 		var opened []string
 		n.Hook = func(op memfs.Op) error {
-			if name, ok := strings.CutPrefix(op.Path, currentDir+"edits"); ok && op.Kind == "open" {
+			if name, ok := strings.CutPrefix(op.Path, jt.CurrentDir+"edits"); ok && op.Kind == "open" {
 				opened = append(opened, jnservertest.ShortNames(name))
 			}
 			return nil
 		}
-		mustJournal(t, read())
+		jt.Must(t, read())
 		if n.Hook = nil; fmt.Sprint(opened) != files || len(n.J.Snapshot().Bad) != bad {
 			t.Errorf("it has read %v, want %s; bad are %v", opened, files, n.J.Snapshot().Bad)
 		}
@@ -44,8 +45,8 @@ func TestWhichSegmentsAreScrubbed(t *testing.T) {
 		}
 		return err
 	}
-	flipJournal(t, n.Mem, jnservertest.FinalPath(1, 3), 20)
-	flipJournal(t, n.Mem, jnservertest.FinalPath(4, 6), 20)
+	jt.Flip(t, n.Mem, jnservertest.FinalPath(1, 3), 20)
+	jt.Flip(t, n.Mem, jnservertest.FinalPath(4, 6), 20)
 	n.Open(10, 12)
 	serve(1, 10)
 	n.Finalize(10, 12)
@@ -59,12 +60,12 @@ func TestWhichSegmentsAreScrubbed(t *testing.T) {
 // TestRepairedEpochFileIsReloaded: a query rereads an epoch file that was unreadable before.
 func TestRepairedEpochFileIsReloaded(t *testing.T) {
 	n := jnservertest.NewWatched(t)
-	writeToJournal(t, n.Mem, currentDir+"last-promised-epoch", []byte("x"))
+	jt.WriteFile(t, n.Mem, jt.CurrentDir+"last-promised-epoch", []byte("x"))
 	n.Restart()
 	if _, err := n.J.LastPromisedEpoch(); err == nil || n.J.Holder(7).Origin != nil {
 		t.Fatalf("the epochs are not known: %v, %+v", err, n.J.Holder(7).Origin)
 	}
-	writeToJournal(t, n.Mem, currentDir+"last-promised-epoch", []byte("5\n"))
+	jt.WriteFile(t, n.Mem, jt.CurrentDir+"last-promised-epoch", []byte("5\n"))
 	if epoch, err := n.J.LastPromisedEpoch(); err != nil || epoch != 5 {
 		t.Errorf("%d, %v", epoch, err)
 	}
@@ -73,34 +74,34 @@ func TestRepairedEpochFileIsReloaded(t *testing.T) {
 // TestPurgeKeepsKnownDamage: a damaged segment that survives a purge is still marked as damaged.
 func TestPurgeKeepsKnownDamage(t *testing.T) {
 	n := jnservertest.NewWatched(t)
-	flipJournal(t, n.Mem, jnservertest.FinalPath(4, 6), 20)
-	mustJournal(t, n.J.Scrub(n.J.Snapshot().Segments[1], func(int) bool { return true }))
-	mustJournal(t, n.J.PurgeLogsOlderThan(n.W.Info(), 5))
-	wantBad(t, n.J, jnservertest.FinalPath(4, 6), journal.Damaged)
+	jt.Flip(t, n.Mem, jnservertest.FinalPath(4, 6), 20)
+	jt.Must(t, n.J.Scrub(n.J.Snapshot().Segments[1], func(int) bool { return true }))
+	jt.Must(t, n.J.PurgeLogsOlderThan(n.W.Info(), 5))
+	jt.WantBad(t, n.J, jnservertest.FinalPath(4, 6), journal.Damaged)
 }
 
 // TestServedIsBounded: the set of served segments stays bounded if CheckServed is not called.
 func TestServedIsBounded(t *testing.T) {
 	const most = 4096
 	n := jnservertest.NewWatched(t)
-	mustJournal(t, n.J.Close())
+	jt.Must(t, n.J.Close())
 	for first := storage.TxID(10); first <= 10+most; first++ {
 		n.Put(first, first)
 	}
 	n.Restart()
 	for first := storage.TxID(10); first <= 10+most; first++ {
 		r, err := n.J.OpenSegment(first, false)
-		mustJournal(t, err)
-		mustJournal(t, r.File.Close())
+		jt.Must(t, err)
+		jt.Must(t, r.File.Close())
 	}
 	remembered := 0
 	n.Hook = func(op memfs.Op) error {
-		if op.Kind == "open" && strings.HasPrefix(op.Path, currentDir+"edits") {
+		if op.Kind == "open" && strings.HasPrefix(op.Path, jt.CurrentDir+"edits") {
 			remembered++
 		}
 		return nil
 	}
-	if mustJournal(t, n.J.CheckServed(t.Context())); remembered != most {
+	if jt.Must(t, n.J.CheckServed(t.Context())); remembered != most {
 		t.Errorf("%d are remembered", remembered)
 	}
 }

@@ -8,12 +8,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
 // TestRefusalsBounded: the node retains a limited number of causes of refused calls, each of limited length.
 func TestRefusalsBounded(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
 	var reported []journal.CallRefused
 	cfg.Events = func(_ string, e journal.Event) {
 		if r, ok := e.(journal.CallRefused); ok {
@@ -55,7 +56,7 @@ func TestRefusalsBounded(t *testing.T) {
 // TestRefusalCauses: refused batches from the same epoch share a cause, and a batch from another epoch has a different
 // cause.
 func TestRefusalCauses(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), noFetch)
+	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
 	var causes []string
 	cfg.Events = func(_ string, e journal.Event) {
 		if r, ok := e.(journal.CallRefused); ok && r.Call == "journal" {
@@ -76,7 +77,7 @@ func TestRefusalCauses(t *testing.T) {
 // TestRefusalIsNotChargedToAnotherJournal: a refused call for a journal whose ID starts with a queue prefix does not
 // affect the health of the journal without that prefix.
 func TestRefusalIsNotChargedToAnotherJournal(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	c.format(false, nil)
 	c.newEpoch(1, nil)
@@ -96,7 +97,7 @@ func TestRefusalIsNotChargedToAnotherJournal(t *testing.T) {
 // TestRefusalsIgnoreNumberLength: refusals whose messages differ only in a number are counted together, even if the
 // numbers differ in length.
 func TestRefusalsIgnoreNumberLength(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), noFetch))
+	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _ = c.format(false, nil), c.newEpoch(200, nil)
 	_, _ = c.newEpoch(99, nil), c.newEpoch(100, nil)

@@ -9,33 +9,33 @@ import (
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fetch"
 	"gojn/jnserver/jnservertest"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
 
 // missedRecovery returns a journal that has txids 1-8 in progress and has also started a segment at txid 8, which the
 // other nodes would have refused.
-func missedRecovery(t *testing.T) (*jnserver.Journal, jnserver.Env, *writerJournal) {
+func missedRecovery(t *testing.T) (*jnserver.Journal, jnserver.Env, *jt.Writer) {
 	mem := memfs.NewMem()
-	env := newEnvJournal(mem, noFetchJournal)
+	env := jnservertest.NewEnv(mem, jt.NoFetch)
 	env.WatchFiles = true
 	mem.SetClock(env.Clock.Now)
-	j := openJournal(t, env)
-	mustJournal(t, j.Format(journaltest.FormatRequest()))
-	first, misled := &writerJournal{Epoch: 1}, &writerJournal{Epoch: 2}
-	mustJournal(t, errors.Join(j.StartLogSegment(first.Info(), 1, layoutJournal), j.Write(first.Info(), journaltest.Writes(1, 1, 8))))
-	mustJournal(t, j.StartLogSegment(misled.Info(), 8, layoutJournal))
+	j := jnservertest.Open(t, env)
+	jt.Must(t, j.Format(jt.FormatRequest()))
+	first, misled := &jt.Writer{Epoch: 1}, &jt.Writer{Epoch: 2}
+	jt.Must(t, errors.Join(j.StartLogSegment(first.Info(), 1, jt.Layout), j.Write(first.Info(), jt.Writes(1, 1, 8))))
+	jt.Must(t, j.StartLogSegment(misled.Info(), 8, jt.Layout))
 	return j, env, misled
 }
 
 // copyIn adds a finalized segment file to the directory, and runs enough scans for the node to process it.
 func copyIn(t *testing.T, j *jnserver.Journal, env jnserver.Env, first, last storage.TxID) {
-	clock := env.Clock.(*journaltest.Clock)
+	clock := env.Clock.(*jt.Clock)
 	clock.Advance(time.Minute)
-	journaltest.WriteFile(t, env.FS, journaltest.Root+"/current/"+storage.FinalizedName(first, last), segmentFileJournal(first, last))
+	jt.WriteFile(t, env.FS, jt.Root+"/current/"+storage.FinalizedName(first, last), jt.SegmentFile(first, last))
 	for range 3 {
-		mustJournal(t, j.CheckFiles(t.Context()))
+		jt.Must(t, j.CheckFiles(t.Context()))
 		clock.Advance(time.Minute)
 	}
 }
@@ -46,17 +46,17 @@ func TestSync_OverEmptyInProgressSegment(t *testing.T) {
 	for _, written := range []bool{false, true} {
 		j, env, misled := missedRecovery(t)
 		if written {
-			mustJournal(t, j.Write(misled.Info(), journaltest.Writes(8, 8, 8)))
+			jt.Must(t, j.Write(misled.Info(), jt.Writes(8, 8, 8)))
 		}
-		next := &writerJournal{Epoch: 3, Committed: 8}
-		mustJournal(t, errors.Join(j.StartLogSegment(next.Info(), 9, layoutJournal), j.Write(next.Info(), journaltest.Writes(9, 9, 9)), j.Close()))
-		j = openJournal(t, env)
+		next := &jt.Writer{Epoch: 3, Committed: 8}
+		jt.Must(t, errors.Join(j.StartLogSegment(next.Info(), 9, jt.Layout), j.Write(next.Info(), jt.Writes(9, 9, 9)), j.Close()))
+		j = jnservertest.Open(t, env)
 		plan, err := j.PlanSync([]fetch.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 8}}}})
 		if err != nil || len(plan.Fetch)+len(plan.Disputed) != 1 || (len(plan.Disputed) == 1) != written {
 			t.Fatalf("written %t: %+v, %v", written, plan, err)
 		}
 		if !written {
-			mustJournal(t, jnservertest.SyncIn(t, j, 8, 1, 8))
+			jt.Must(t, jnservertest.SyncIn(t, j, 8, 1, 8))
 		}
 	}
 }
@@ -66,8 +66,8 @@ func TestSync_OverEmptyInProgressSegment(t *testing.T) {
 func TestEmptySegmentProvesNoEnd(t *testing.T) {
 	j, env, _ := missedRecovery(t)
 	copyIn(t, j, env, 1, 7)
-	mustJournal(t, j.Close())
-	if m, err := openJournal(t, env).EditLogManifest(0, true); err != nil || fmt.Sprint(m.Logs) != "[[1,8]]" {
+	jt.Must(t, j.Close())
+	if m, err := jnservertest.Open(t, env).EditLogManifest(0, true); err != nil || fmt.Sprint(m.Logs) != "[[1,8]]" {
 		t.Errorf("%v, %v", m, err)
 	}
 }
@@ -76,14 +76,14 @@ func TestEmptySegmentProvesNoEnd(t *testing.T) {
 // committed txid before it votes again.
 func TestCommittedTxIDIsSyncedBeforeVotingAgain(t *testing.T) {
 	j, env, _ := missedRecovery(t)
-	journaltest.NewWriter(t, j, 3)
+	jt.NewWriter(t, j, 3)
 	copyIn(t, j, env, 20, 30)
 	if j.VoteError() == nil {
 		t.Fatal("the node votes")
 	}
-	mustJournal(t, errors.Join(j.StartLogSegment((&writerJournal{Epoch: 3}).Info(), 41, layoutJournal), j.VoteError()))
+	jt.Must(t, errors.Join(j.StartLogSegment((&jt.Writer{Epoch: 3}).Info(), 41, jt.Layout), j.VoteError()))
 	env.FS = env.FS.(*memfs.Mem).CrashClone(nil)
-	if committed := openJournal(t, env).Snapshot().CommittedTxID(); committed != 40 {
+	if committed := jnservertest.Open(t, env).Snapshot().CommittedTxID(); committed != 40 {
 		t.Errorf("txid %d is committed after a power cut", committed)
 	}
 }
@@ -92,9 +92,9 @@ func TestCommittedTxIDIsSyncedBeforeVotingAgain(t *testing.T) {
 // empty.
 func TestRestoredSegmentNeedsNoProofOfEnd(t *testing.T) {
 	j, env, _ := missedRecovery(t)
-	w := journaltest.NewWriter(t, j, 3)
-	mustJournal(t, errors.Join(j.FinalizeLogSegment(w.Info(), 1, 8), j.StartLogSegment(w.Info(), 9, layoutJournal)))
-	mustJournal(t, errors.Join(env.FS.Remove(journaltest.Root+"/current/"+storage.FinalizedName(1, 8)), j.DropMissing()))
+	w := jt.NewWriter(t, j, 3)
+	jt.Must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 1, 8), j.StartLogSegment(w.Info(), 9, jt.Layout)))
+	jt.Must(t, errors.Join(env.FS.Remove(jt.Root+"/current/"+storage.FinalizedName(1, 8)), j.DropMissing()))
 	copyIn(t, j, env, 1, 8)
 	if m, err := j.EditLogManifest(0, false); err != nil || fmt.Sprint(m.Logs) != "[[1,8]]" {
 		t.Errorf("%v, %v", m, err)

@@ -10,6 +10,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/testing/frame"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
@@ -208,7 +209,7 @@ type capturedCall struct{ label, answer string }
 func readCapture(t *testing.T, name string) []capturedCall {
 	t.Helper()
 	text, err := os.ReadFile(name)
-	must(t, err)
+	jt.Must(t, err)
 	var out []capturedCall
 	for _, line := range strings.Split(string(text), "\n") {
 		status, rest, ok := strings.Cut(line, " ")
@@ -295,12 +296,12 @@ func recoveryDifferences(release string) map[string]difference {
 
 // replayFetcher fails downloads as they failed in the recordings, with status 404 or a refused connection. It serves a
 // valid copy for the one download that only gojn makes.
-var replayFetcher = fetchFunc(func(_ context.Context, url string, dst io.Writer) (int64, error) {
+var replayFetcher = jt.FetchFunc(func(_ context.Context, url string, dst io.Writer) (int64, error) {
 	switch url {
 	case "http://127.0.0.1:1/nope":
 		return 0, javaerr.New("java.net.ConnectException", "Connection refused")
 	case "copy:1-5":
-		return fetchBytes(segmentFile(1, 5))(context.Background(), url, dst)
+		return jt.FetchBytes(jt.SegmentFile(1, 5))(context.Background(), url, dst)
 	}
 	return 0, javaerr.New(javaerr.HTTPGetFailed, "Image transfer servlet at %s failed with status code 404\nResponse message:\nNot Found", url)
 })

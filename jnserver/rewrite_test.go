@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
@@ -11,12 +13,12 @@ import (
 // verified.
 func TestBackgroundRewrite_FetchWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := newEnvJournal(memfs.NewMem(), noFetchJournal)
-		j, _ := written(t, env)
-		mustJournal(t, j.Close())
+		env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
+		j, _ := jnservertest.Written(t, env)
+		jt.Must(t, j.Close())
 		var rewrite func()
 		env.Background = func(task func()) { rewrite = task }
-		j = openJournal(t, env)
+		j = jnservertest.Open(t, env)
 		result := make(chan error, 1)
 		go func() {
 			_, err := j.SyncBase()
@@ -26,6 +28,6 @@ func TestBackgroundRewrite_FetchWaits(t *testing.T) {
 			t.Error("the fetch has not waited")
 		}
 		rewrite()
-		mustJournal(t, <-result)
+		jt.Must(t, <-result)
 	})
 }

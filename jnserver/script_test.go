@@ -15,7 +15,9 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs/memfs"
@@ -31,23 +33,23 @@ var rewrite = flag.Bool("rewrite", false, "write the outputs of testdata/scripts
 // where <nodes> is "all" or a list such as n1,n2, and <verb> is a key of scriptVerbs.
 func TestScripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/scripts/*.txt")
-	must(t, err)
+	jt.Must(t, err)
 	if len(files) == 0 {
 		t.Fatal("no scripts")
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			text, err := os.ReadFile(file)
-			must(t, err)
+			jt.Must(t, err)
 			got := runScript(t, string(text))
 			if *rewrite {
-				must(t, os.WriteFile(file, []byte(got), 0o644))
+				jt.Must(t, os.WriteFile(file, []byte(got), 0o644))
 				return
 			}
 			wantLines, gotLines := strings.Split(string(text), "\n"), strings.Split(got, "\n")
 			for i, line := range gotLines {
 				if i >= len(wantLines) || wantLines[i] != line {
-					t.Fatalf("%s:%d (see -rewrite)\n%s", file, i+1, diffContext(wantLines, gotLines, i))
+					t.Fatalf("%s:%d (see -rewrite)\n%s", file, i+1, jnservertest.Around(wantLines, gotLines, i))
 				}
 			}
 			if len(wantLines) != len(gotLines) {
@@ -104,7 +106,7 @@ type scriptNode struct {
 	journal *jnserver.Journal
 	serial  int64
 	tracing bool
-	log     opLog
+	log     jnservertest.OpLog
 	fail    func(op memfs.Op) error
 	args    []string
 	options map[string]string
@@ -114,8 +116,8 @@ func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n := &scriptNode{t: t, name: name, cluster: c, mem: memfs.NewMem()}
-		must(t, n.mem.MkdirAll(journalRoot, 0o755))
-		n.mem = cloneWithoutLoss(n.mem)
+		jt.Must(t, n.mem.MkdirAll(jt.Root, 0o755))
+		n.mem = jt.Everything(n.mem)
 		n.open()
 		c.nodes = append(c.nodes, n)
 	}
@@ -139,7 +141,7 @@ func (n *scriptNode) open() {
 	n.node = jnserver.NewNode(newConfig(fsys, n))
 	n.journal = nil
 	j, err := n.node.Journal("ns1", "")
-	must(n.t, err)
+	jt.Must(n.t, err)
 	n.journal = j
 	n.serial = 0
 }
@@ -213,7 +215,7 @@ func formatOps(ops []string) string {
 		for i+same < len(ops) && ops[i+same] == ops[i] {
 			same++
 		}
-		fmt.Fprintf(&out, "      %s", shortNames(ops[i]))
+		fmt.Fprintf(&out, "      %s", jnservertest.ShortNames(ops[i]))
 		if same > 1 {
 			fmt.Fprintf(&out, " (%d times)", same)
 		}
@@ -226,7 +228,7 @@ func formatOps(ops []string) string {
 func txID(t *testing.T, s string) storage.TxID {
 	t.Helper()
 	n, err := strconv.ParseInt(s, 10, 64)
-	must(t, err)
+	jt.Must(t, err)
 	return storage.TxID(n)
 }
 
@@ -260,7 +262,7 @@ func (n *scriptNode) info() journal.RequestInfo {
 }
 
 func (n *scriptNode) storageInfo() storage.StorageInfo {
-	info := fixtureInfo
+	info := jt.Info
 	if v, ok := n.options["lv"]; ok {
 		info.LayoutVersion = int32(txID(n.t, v))
 	}
@@ -282,7 +284,7 @@ func (n *scriptNode) file(first storage.TxID) string {
 	if last, ok := n.options["last"]; ok {
 		name = storage.FinalizedName(first, txID(n.t, last))
 	}
-	return journalRoot + "/current/" + name
+	return jt.Root + "/current/" + name
 }
 
 // reopen simulates a restart of the node on the disk mem.
@@ -314,12 +316,12 @@ var scriptVerbs = map[string]func(n *scriptNode) (string, error){
 	},
 	"heartbeat": func(n *scriptNode) (string, error) { return done(n.journal.Heartbeat(n.info())) },
 	"start": func(n *scriptNode) (string, error) {
-		return done(n.journal.StartLogSegment(n.info(), n.tx(1), layout))
+		return done(n.journal.StartLogSegment(n.info(), n.tx(1), jt.Layout))
 	},
 	// write <epoch> <segment> <first>-<last>
 	"write": func(n *scriptNode) (string, error) {
 		first, last := n.span(2)
-		return done(n.journal.Write(n.info(), newBatch(n.tx(1), first, last)))
+		return done(n.journal.Write(n.info(), jt.Writes(n.tx(1), first, last)))
 	},
 	"finalize": func(n *scriptNode) (string, error) {
 		first, last := n.span(1)
@@ -383,7 +385,7 @@ var scriptVerbs = map[string]func(n *scriptNode) (string, error){
 		text := ""
 		for _, h := range n.node.Health() {
 			for _, b := range h.Bad {
-				text += fmt.Sprintf("\n      segment %d: %s: %s", b.First, shortNames(b.Name), b.Reason)
+				text += fmt.Sprintf("\n      segment %d: %s: %s", b.First, jnservertest.ShortNames(b.Name), b.Reason)
 			}
 		}
 		if text == "" {
@@ -394,29 +396,29 @@ var scriptVerbs = map[string]func(n *scriptNode) (string, error){
 	// files lists all edits files, including those set aside, with their txid ranges, followed by the files in paxos/.
 	"files": func(n *scriptNode) (string, error) {
 		var text string
-		dir := journalRoot + "/current"
-		for _, name := range dirNames(n.t, n.mem, dir) {
+		dir := jt.Root + "/current"
+		for _, name := range jt.Names(n.t, n.mem, dir) {
 			if !strings.HasPrefix(name, "edits") {
 				continue
 			}
-			text += "\n      " + shortNames(name)
+			text += "\n      " + jnservertest.ShortNames(name)
 			if f, err := n.mem.OpenFile(dir+"/"+name, os.O_RDONLY, 0); err == nil {
 				info, err := f.Stat()
-				must(n.t, err)
+				jt.Must(n.t, err)
 				if scan, err := editlog.ScanSegment(f, info.Size()); err == nil && scan.HasTxns() {
 					text += fmt.Sprintf(" has %d-%d", scan.First, scan.End)
 				}
 				_ = f.Close()
 			}
 		}
-		for _, name := range dirNames(n.t, n.mem, dir+"/paxos") {
+		for _, name := range jt.Names(n.t, n.mem, dir+"/paxos") {
 			text += "\n      paxos/" + name
 		}
 		return text, nil
 	},
 	// read prints the txid range that /getJournal would serve for a segment.
 	"read": func(n *scriptNode) (string, error) {
-		scan, err := readSegment(n.t, n.journal, n.tx(0))
+		scan, err := jt.ReadSegment(n.t, n.journal, n.tx(0))
 		return fmt.Sprintf("%d-%d", scan.First, scan.End), err
 	},
 	"trace": func(n *scriptNode) (string, error) {
@@ -445,26 +447,26 @@ var scriptVerbs = map[string]func(n *scriptNode) (string, error){
 	"mend": func(n *scriptNode) (string, error) { n.fail = nil; return "ok", nil },
 	// flip <segment> <txid> corrupts one byte in the body of the transaction.
 	"flip": func(n *scriptNode) (string, error) {
-		flip(n.t, n.mem, n.file(n.tx(0)), int64(8+frameLen*(n.tx(1)-n.tx(0))+14))
+		jt.Flip(n.t, n.mem, n.file(n.tx(0)), int64(8+jt.FrameLen*(n.tx(1)-n.tx(0))+14))
 		return "ok", nil
 	},
 	// cut <segment> <txid> truncates the file just before the transaction.
 	"cut": func(n *scriptNode) (string, error) {
-		truncateFile(n.t, n.mem, n.file(n.tx(0)), int64(8+frameLen*(n.tx(1)-n.tx(0))))
+		jt.Truncate(n.t, n.mem, n.file(n.tx(0)), int64(8+jt.FrameLen*(n.tx(1)-n.tx(0))))
 		return "ok", nil
 	},
 	// place <first>-<last> replaces an in-progress segment on disk with a finalized one, as the syncer would.
 	"place": func(n *scriptNode) (string, error) {
 		first, last := n.span(0)
-		must(n.t, n.mem.Rename(n.file(first), n.file(first)+storage.SuffixStale))
-		writeTo(n.t, n.mem, journalRoot+"/current/"+storage.FinalizedName(first, last), segmentFile(first, last))
+		jt.Must(n.t, n.mem.Rename(n.file(first), n.file(first)+storage.SuffixStale))
+		jt.WriteFile(n.t, n.mem, jt.Root+"/current/"+storage.FinalizedName(first, last), jt.SegmentFile(first, last))
 		return "ok", nil
 	},
 	// stop, kill and crash restart the node after a clean shutdown, a SIGKILL, and a power failure, respectively.
 	"stop": func(n *scriptNode) (string, error) {
-		must(n.t, n.node.Close())
+		jt.Must(n.t, n.node.Close())
 		return n.reopen(n.mem)
 	},
-	"kill":  func(n *scriptNode) (string, error) { return n.reopen(cloneWithoutLoss(n.mem)) },
+	"kill":  func(n *scriptNode) (string, error) { return n.reopen(jt.Everything(n.mem)) },
 	"crash": func(n *scriptNode) (string, error) { return n.reopen(n.mem.CrashClone(nil)) },
 }

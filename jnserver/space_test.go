@@ -11,7 +11,9 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fulldisk"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs/memfs"
@@ -19,13 +21,13 @@ import (
 
 // fullJournal returns a journal like journaltest.Written, but with a reserve and on a file system that has just filled
 // up.
-func fullJournal(t *testing.T, short error) (*memfs.Mem, *jnserver.Journal, *writerJournal, *[]journal.Event) {
+func fullJournal(t *testing.T, short error) (*memfs.Mem, *jnserver.Journal, *jt.Writer, *[]journal.Event) {
 	t.Helper()
 	mem := memfs.NewMem()
-	mustJournal(t, mem.MkdirAll(editsDirJournal, 0o755))
-	mem = everything(mem)
-	copied := append(segmentFileJournal(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)
-	env := newEnvJournal(mem, fetchBytesJournal(copied))
+	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
+	mem = jt.Everything(mem)
+	copied := append(jt.SegmentFile(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)
+	env := jnservertest.NewEnv(mem, jt.FetchBytes(copied))
 	env.Reserve = fulldisk.DefaultReserve
 	var events []journal.Event
 	env.Events = func(_ string, e journal.Event) {
@@ -34,7 +36,7 @@ func fullJournal(t *testing.T, short error) (*memfs.Mem, *jnserver.Journal, *wri
 			events = append(events, e)
 		}
 	}
-	j, w := written(t, env)
+	j, w := jnservertest.Written(t, env)
 	if s := j.Snapshot().Space; s.Problem != nil || s.AsOf.IsZero() || len(events) > 0 {
 		t.Fatalf("before: %+v, %v", s, events)
 	}
@@ -63,31 +65,31 @@ func wantSpace(t *testing.T, j *jnserver.Journal, parts ...string) {
 func TestFullDisk(t *testing.T) {
 	for _, short := range []error{syscall.ENOSPC, syscall.EDQUOT} {
 		mem, j, w, events := fullJournal(t, short)
-		mustJournal(t, j.Write(w.Info(), writes(4, 9, 10))) // into what the segment has
+		jt.Must(t, j.Write(w.Info(), jt.Writes(4, 9, 10))) // into what the segment has
 		wantSpace(t, j)
 
-		big := writes(4, 11, 11)
+		big := jt.Writes(4, 11, 11)
 		big.Records = make([]byte, 1<<20)
 		err := j.Write(w.Info(), big)
-		wantErrorJournal(t, err, javaerr.IOException, short.Error())
+		jt.WantError(t, err, javaerr.IOException, short.Error())
 		wantSpace(t, j, "the disk is full: the journal call was refused: ", "edits_inprogress_0000000000000000004: "+short.Error(),
-			"free up space on the file system of "+path.Dir(journalRootJournal))
+			"free up space on the file system of "+path.Dir(jt.Root))
 		if s := j.Snapshot(); s.Highest != 10 || len(s.Bad) > 0 || s.Space.Free.FreeBytes != 0 {
 			t.Errorf("%+v", s)
 		}
-		if scan, err := readSegmentJournal(t, j, 4); err != nil || scan.End != 10 {
+		if scan, err := jt.ReadSegment(t, j, 4); err != nil || scan.End != 10 {
 			t.Errorf("the segment ends at %d, %v", scan.End, err)
 		}
-		wantErrorJournal(t, j.Write(w.Info(), writes(4, 11, 11)), javaerr.JournalOutOfSync, "Can't write, no segment open")
+		jt.WantError(t, j.Write(w.Info(), jt.Writes(4, 11, 11)), javaerr.JournalOutOfSync, "Can't write, no segment open")
 		wantSpace(t, j, "the journal call was refused: ", short.Error()) // the first reason stays
 
 		mem.SetSpace(1<<30, 100, short)
-		mustJournal(t, j.Heartbeat(w.Info()))
+		jt.Must(t, j.Heartbeat(w.Info()))
 		wantSpace(t, j, "the disk is full")
-		mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 10))
-		mustJournal(t, j.StartLogSegment(w.Info(), 11, layoutJournal))
+		jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 10))
+		jt.Must(t, j.StartLogSegment(w.Info(), 11, jt.Layout))
 		wantSpace(t, j)
-		mustJournal(t, j.Write(w.Info(), writes(11, 11, 11)))
+		jt.Must(t, j.Write(w.Info(), jt.Writes(11, 11, 11)))
 		if n := len(*events); n != 2 {
 			t.Errorf("%d events: %v", n, *events)
 		}
@@ -98,28 +100,28 @@ func TestFullDisk(t *testing.T) {
 // and start its first segment, all durably.
 func TestFailoverOnAFullDisk(t *testing.T) {
 	mem, j, _, events := fullJournal(t, syscall.ENOSPC)
-	w := newWriterJournal(t, j, 2)
+	w := jt.NewWriter(t, j, 2)
 	answer, err := j.PrepareRecovery(w.Info(), 4)
-	mustJournal(t, err)
+	jt.Must(t, err)
 	if answer.Segment == nil || answer.Segment.End != 8 {
 		t.Fatalf("%+v", answer)
 	}
-	mustJournal(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "none"))
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "none"))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 	used, inodes := mem.Used() // another program takes the padding's blocks
 	mem.SetSpace(used, inodes+10, syscall.ENOSPC)
-	mustJournal(t, j.StartLogSegment(w.Info(), 9, layoutJournal))
-	mustJournal(t, j.Write(w.Info(), writes(9, 9, 20)))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(9, 9, 20)))
 	wantSpace(t, j, "the disk is full", "gojn.reserve has ")
 
-	after := openJournal(t, newEnvJournal(mem.CrashClone(nil), noFetchJournal)).Snapshot()
+	after := jnservertest.Open(t, jnservertest.NewEnv(mem.CrashClone(nil), jt.NoFetch)).Snapshot()
 	if after.Promised != 2 || after.Writer != 2 || after.Highest != 20 {
 		t.Errorf("after a power cut: %+v", after)
 	}
 	for e := storage.Epoch(3); e < 10; e++ { // NameNodes that try in turn
-		newWriterJournal(t, j, e)
+		jt.NewWriter(t, j, e)
 	}
-	if s := openJournal(t, newEnvJournal(mem.CrashClone(nil), noFetchJournal)).Snapshot(); s.Promised != 9 {
+	if s := jnservertest.Open(t, jnservertest.NewEnv(mem.CrashClone(nil), jt.NoFetch)).Snapshot(); s.Promised != 9 {
 		t.Errorf("promised %d", s.Promised)
 	}
 	if _, ok := (*events)[0].(journal.SpaceShort); !ok {
@@ -131,55 +133,55 @@ func TestFailoverOnAFullDisk(t *testing.T) {
 // problem but still accepts edits.
 func TestReserveFails(t *testing.T) {
 	mem := memfs.NewMem()
-	mustJournal(t, mem.MkdirAll(editsDirJournal, 0o755))
+	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
 	broken := true
-	env := newEnvJournal(memfs.Inject(mem, func(op memfs.Op) error {
+	env := jnservertest.NewEnv(memfs.Inject(mem, func(op memfs.Op) error {
 		if broken && op.Kind == "writeat" && strings.HasSuffix(op.Path, "gojn.reserve") {
-			return errDisk
+			return jt.ErrDisk
 		}
 		return nil
-	}), noFetchJournal)
+	}), jt.NoFetch)
 	env.Reserve = fulldisk.DefaultReserve
-	j, w := written(t, env)
-	wantSpace(t, j, "no space is kept in reserve for a full disk: ", "gojn.reserve", errDisk.Error())
+	j, w := jnservertest.Written(t, env)
+	wantSpace(t, j, "no space is kept in reserve for a full disk: ", "gojn.reserve", jt.ErrDisk.Error())
 	broken = false
-	mustJournal(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	mustJournal(t, j.StartLogSegment(w.Info(), 9, layoutJournal))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
 	wantSpace(t, j)
 }
 
 // TestIncompleteReserveIsNotAFullDisk: an incomplete reserve is not reported as a full disk while there is free space.
 // This applies to a directory taken over from a Java JournalNode, and to a restart after space was freed.
 func TestIncompleteReserveIsNotAFullDisk(t *testing.T) {
-	for name, call := range map[string]func(j *jnserver.Journal, w *writerJournal) error{
-		"acceptRecovery": func(j *jnserver.Journal, w *writerJournal) error {
+	for name, call := range map[string]func(j *jnserver.Journal, w *jt.Writer) error{
+		"acceptRecovery": func(j *jnserver.Journal, w *jt.Writer) error {
 			return j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 9, InProgress: true}, "copy")
 		},
-		"upgrade": func(j *jnserver.Journal, _ *writerJournal) error {
-			return errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo))
+		"upgrade": func(j *jnserver.Journal, _ *jt.Writer) error {
+			return errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo))
 		},
 	} {
 		mem := memfs.NewMem()
-		env := newEnvJournal(mem, fetchBytesJournal(append(segmentFileJournal(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)))
-		j, _ := written(t, env)
-		mustJournal(t, j.Close())
+		env := jnservertest.NewEnv(mem, jt.FetchBytes(append(jt.SegmentFile(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)))
+		j, _ := jnservertest.Written(t, env)
+		jt.Must(t, j.Close())
 		env.Reserve = fulldisk.DefaultReserve
 		env.Events = func(_ string, e journal.Event) {
 			if s, ok := e.(journal.SpaceShort); ok {
 				t.Errorf("%s: %v", name, s.Problem)
 			}
 		}
-		j = openJournal(t, env)
-		mustJournal(t, call(j, newWriterJournal(t, j, 2)))
+		j = jnservertest.Open(t, env)
+		jt.Must(t, call(j, jt.NewWriter(t, j, 2)))
 		wantSpace(t, j)
 	}
 	mem, j, _, _ := fullJournal(t, syscall.ENOSPC)
-	newWriterJournal(t, j, 2) // takes a part of the reserve
-	mustJournal(t, j.Close())
+	jt.NewWriter(t, j, 2) // takes a part of the reserve
+	jt.Must(t, j.Close())
 	mem.SetSpace(1<<40, 1<<20, syscall.ENOSPC)
-	env := newEnvJournal(mem, noFetchJournal)
+	env := jnservertest.NewEnv(mem, jt.NoFetch)
 	env.Reserve = fulldisk.DefaultReserve
-	wantSpace(t, openJournal(t, env))
+	wantSpace(t, jnservertest.Open(t, env))
 }
 
 // TestLockOnAFullDisk: in_use.lock is recreated on a full disk, whether an exiting Java JournalNode removed it or it
@@ -188,17 +190,17 @@ func TestLockOnAFullDisk(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		mem, j, _, _ := fullJournal(t, syscall.ENOSPC)
 		if restart {
-			mustJournal(t, j.Close())
+			jt.Must(t, j.Close())
 		}
-		mustJournal(t, mem.Remove(journalRootJournal+"/in_use.lock"))
+		jt.Must(t, mem.Remove(jt.Root+"/in_use.lock"))
 		used, inodes := mem.Used()
 		mem.SetSpace(used, inodes+10, syscall.ENOSPC)
 		if restart {
-			env := newEnvJournal(mem, noFetchJournal)
+			env := jnservertest.NewEnv(mem, jt.NoFetch)
 			env.Reserve = fulldisk.DefaultReserve
-			j = openJournal(t, env)
+			j = jnservertest.Open(t, env)
 		}
-		newWriterJournal(t, j, 2)
+		jt.NewWriter(t, j, 2)
 	}
 }
 
@@ -208,7 +210,7 @@ func TestUnreadableWhileFinalized(t *testing.T) {
 	c := newSyncCounter(t)
 	used, inodes := c.mem.Used()
 	c.mem.SetSpace(used, inodes+10, syscall.ENOSPC)
-	mustJournal(t, c.newEpoch())
+	jt.Must(t, c.newEpoch())
 	checked := false
 	c.refuse = func(op memfs.Op) error {
 		checked = checked || path.Base(op.Path) == storage.FinalizedName(1, 1)
@@ -221,5 +223,5 @@ func TestUnreadableWhileFinalized(t *testing.T) {
 		t.Errorf("%v, bad are %v", err, c.Snapshot().Bad)
 	}
 	c.refuse = func(memfs.Op) error { return nil }
-	mustJournal(t, c.FinalizeLogSegment(c.w.Info(), 1, 1))
+	jt.Must(t, c.FinalizeLogSegment(c.w.Info(), 1, 1))
 }

@@ -7,6 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs/memfs"
 )
@@ -21,23 +23,25 @@ type startupDir struct {
 
 func (s *startupDir) path(name string) string { return s.root + "/" + name }
 
-func (s *startupDir) put(name, content string) { writeTo(s.t, s.mem, s.path(name), []byte(content)) }
+func (s *startupDir) put(name, content string) {
+	jt.WriteFile(s.t, s.mem, s.path(name), []byte(content))
+}
 func (s *startupDir) remove(names ...string) {
 	for _, name := range names {
-		must(s.t, s.mem.RemoveAll(s.path(name)))
+		jt.Must(s.t, s.mem.RemoveAll(s.path(name)))
 	}
 }
-func (s *startupDir) rename(from, to string) { must(s.t, s.mem.Rename(s.path(from), s.path(to))) }
-func (s *startupDir) mkdir(name string)      { must(s.t, s.mem.MkdirAll(s.path(name), 0o755)) }
+func (s *startupDir) rename(from, to string) { jt.Must(s.t, s.mem.Rename(s.path(from), s.path(to))) }
+func (s *startupDir) mkdir(name string)      { jt.Must(s.t, s.mem.MkdirAll(s.path(name), 0o755)) }
 func (s *startupDir) copyCurrent(to string)  { s.copyRecovered(to, "3.4.2") }
 func (s *startupDir) replaceInVersion(from, to string) {
-	s.put("current/VERSION", strings.Replace(string(readFrom(s.t, s.mem, s.path("current/VERSION"))), from, to, 1))
+	s.put("current/VERSION", strings.Replace(string(jt.ReadFile(s.t, s.mem, s.path("current/VERSION"))), from, to, 1))
 }
 
 // copyRecovered fills dir with the recorded directory of the given Hadoop release, as it is after recovery. Segments
 // 1-3, 4-8, 9-15 and 16-19 are finalized, the promised epoch is 3, and the committed txid is 18.
 func (s *startupDir) copyRecovered(dir, release string) {
-	copyFixture(s.t, s.mem, release, s.path(dir))
+	jnservertest.CopyFixture(s.t, s.mem, release, s.path(dir))
 	s.rename(dir+"/edits_inprogress_0000000000000000016", dir+"/edits_0000000000000000016-0000000000000000019")
 	s.remove(dir + "/paxos/16")
 	s.put(dir+"/last-promised-epoch", "3\n")
@@ -65,14 +69,14 @@ var startupStates = map[string]func(s *startupDir){
 	"s15": func(s *startupDir) {
 		s.put("in_use.lock", "1@other")
 		f, err := s.mem.OpenFile(s.path("in_use.lock"), os.O_RDWR, 0)
-		must(s.t, err)
-		must(s.t, f.Lock())
+		jt.Must(s.t, err)
+		jt.Must(s.t, f.Lock())
 		s.t.Cleanup(func() { _ = f.Close() })
 	},
 	"s16": func(s *startupDir) { s.copyCurrent("previous.tmp"); s.mkdir("removed.tmp") },
 	"s17": func(s *startupDir) { s.put("current/last-promised-epoch", "7") },
 	"s18": func(s *startupDir) {
-		s.put("current/edits_inprogress_0000000000000000001", string(segmentFile(1, 3)))
+		s.put("current/edits_inprogress_0000000000000000001", string(jt.SegmentFile(1, 3)))
 	},
 	"s19": func(s *startupDir) { s.put(inProgress99, "") },
 	"s20": func(s *startupDir) { s.put(inProgress99, "\xff\xff\xff\xbd\x00\x00\x00") },
@@ -86,13 +90,13 @@ var startupStates = map[string]func(s *startupDir){
 	},
 	"s24": func(s *startupDir) { s.put("current/last-promised-epoch", "7\r\n8") },
 	"s25": func(s *startupDir) {
-		s.put("current/edits_0000000000000000001-0000000000000000009", string(segmentFile(1, 9)))
+		s.put("current/edits_0000000000000000001-0000000000000000009", string(jt.SegmentFile(1, 9)))
 	},
 	"s26": func(s *startupDir) {
 		s.put("current/VERSION", "! odd\r\n  layoutVersion: -63\r\nclusterID = CID\\-x\\:y\n\nnamespaceID 5\n"+
 			"cTime=15\\\n   00\nstorageType=JOURNAL_NODE")
 	},
-	"s27": func(s *startupDir) { s.put(inProgress99, string(segmentFile(1, 3))+strings.Repeat("\x00", 1000)) },
+	"s27": func(s *startupDir) { s.put(inProgress99, string(jt.SegmentFile(1, 3))+strings.Repeat("\x00", 1000)) },
 }
 
 const (
@@ -152,7 +156,7 @@ func TestStartupStates(t *testing.T) {
 	for _, release := range []string{"2.7.7", "3.4.2"} {
 		t.Run(release, func(t *testing.T) {
 			mem := memfs.NewMem()
-			client := newClient(t, newNode(t, newConfig(mem, noFetch)))
+			client := newClient(t, newNode(t, newConfig(mem, jt.NoFetch)))
 			differences := startupDifferences(release)
 			var c *rpcClient
 			var name string
@@ -160,7 +164,7 @@ func TestStartupStates(t *testing.T) {
 			for _, w := range readCapture(t, "testdata/hadoop-"+release+"/startup-states.txt") {
 				if section, ok := strings.CutPrefix(w.label, "## "); ok {
 					name = section
-					s := &startupDir{t: t, mem: mem, root: editsDir + "/" + name}
+					s := &startupDir{t: t, mem: mem, root: jt.EditsDir + "/" + name}
 					s.copyRecovered("current", release)
 					startupStates[name](s)
 					c = &rpcClient{t: t, client: client, jid: name, serial: 1}

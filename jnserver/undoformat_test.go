@@ -8,6 +8,7 @@ import (
 	"gojn/jnserver/extension/fulldisk"
 	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -15,19 +16,19 @@ import (
 // TestSync_AfterUndo: after the undo of a format that reused the namespace, the journal fetches nothing from other
 // nodes until a NameNode writes to it.
 func TestSync_AfterUndo(t *testing.T) {
-	env := newEnvJournal(memfs.NewMem(), noFetchJournal)
+	env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
 	j, _ := jnservertest.Written(t, env)
-	format := jnservertest.FormatRequest()
+	format := jt.FormatRequest()
 	format.Force = new(true)
-	mustJournal(t, j.Format(format))
+	jt.Must(t, j.Format(format))
 	k, root := j.Kept()[0], j.Snapshot().Root
-	mustJournal(t, j.Close())
+	jt.Must(t, j.Close())
 	d, err := jnserver.OpenDir(storage.Options{FS: env.FS, Root: root, Now: env.Clock.Now}, fulldisk.ReserveSize{}, nil)
-	mustJournal(t, err)
-	mustJournal(t, d.Copies.UndoFormat(storage.FormatUndo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
-	mustJournal(t, d.Close())
+	jt.Must(t, err)
+	jt.Must(t, d.Copies.UndoFormat(storage.FormatUndo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
+	jt.Must(t, d.Close())
 
-	j = openJournal(t, env)
+	j = jnservertest.Open(t, env)
 	want := func(segments int) {
 		t.Helper()
 		plan, err := j.PlanSync([]fetch.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}}, Committed: 3}})
@@ -36,6 +37,6 @@ func TestSync_AfterUndo(t *testing.T) {
 		}
 	}
 	want(0)
-	mustJournal(t, j.StartLogSegment(journal.RequestInfo{Epoch: 9, Committed: 9, HasCommitted: true}, 10, -67))
+	jt.Must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 9, Committed: 9, HasCommitted: true}, 10, -67))
 	want(1)
 }

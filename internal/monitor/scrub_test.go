@@ -10,6 +10,7 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver"
 	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -19,7 +20,7 @@ import (
 func TestScrub(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.NewMem()
-		j, writer := jnservertest.Written(t, jnservertest.NewEnv(disk, jnservertest.NoFetch))
+		j, writer := jnservertest.Written(t, jnservertest.NewEnv(disk, jt.NoFetch))
 		start := func() context.CancelFunc {
 			ctx, stop := context.WithCancel(t.Context())
 			conf := hadoopconf.Scrub{Bandwidth: minReadCost / 64, Interval: time.Hour} // 64 s between two reads
@@ -35,14 +36,14 @@ func TestScrub(t *testing.T) {
 		}
 		stop := start()
 		after(firstScrubDelay+time.Second, 0)
-		jnservertest.Must(t, j.Write(writer.Info(), jnservertest.Writes(4, 9, 9)))
-		jnservertest.Must(t, j.FinalizeLogSegment(writer.Info(), 4, 9))
+		jt.Must(t, j.Write(writer.Info(), jt.Writes(4, 9, 9)))
+		jt.Must(t, j.FinalizeLogSegment(writer.Info(), 4, 9))
 		stop()
 		after(time.Hour, 0)
 
 		defer start()()
 		after(firstScrubDelay+65*time.Second, 0)
-		jnservertest.Flip(t, disk, j.Snapshot().Root+"/current/"+storage.FinalizedName(4, 9), 20)
+		jt.Flip(t, disk, j.Snapshot().Root+"/current/"+storage.FinalizedName(4, 9), 20)
 		after(time.Hour+time.Minute, 0)
 		after(5*time.Minute, 1)
 	})

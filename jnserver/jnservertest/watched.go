@@ -13,7 +13,7 @@ import (
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fetch"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -23,10 +23,10 @@ import (
 type Watched struct {
 	T      *testing.T
 	Mem    *memfs.Mem
-	Clock  *Clock
+	Clock  *jt.Clock
 	Env    jnserver.Env
 	J      *jnserver.Journal
-	W      *Writer
+	W      *jt.Writer
 	Hook   func(memfs.Op) error
 	Events []string // events about files
 }
@@ -34,14 +34,14 @@ type Watched struct {
 // NewWatched formats and writes the journal.
 func NewWatched(t *testing.T) *Watched {
 	t.Helper()
-	n := &Watched{T: t, Mem: memfs.NewMem(), Clock: NewClock()}
+	n := &Watched{T: t, Mem: memfs.NewMem(), Clock: jt.NewClock()}
 	n.Mem.SetClock(n.Clock.Now)
 	n.Env = NewEnv(memfs.Inject(n.Mem, func(op memfs.Op) error {
 		if n.Hook == nil {
 			return nil
 		}
 		return n.Hook(op)
-	}), NoFetch)
+	}), jt.NoFetch)
 	n.Env.Clock, n.Env.WatchFiles = n.Clock, true
 	n.Env.Events = func(_ string, e journal.Event) {
 		switch e := e.(type) {
@@ -54,8 +54,8 @@ func NewWatched(t *testing.T) *Watched {
 		}
 	}
 	n.J = Open(t, n.Env)
-	Must(t, n.J.Format(FormatRequest()))
-	n.W = NewWriter(t, n.J, 1)
+	jt.Must(t, n.J.Format(jt.FormatRequest()))
+	n.W = jt.NewWriter(t, n.J, 1)
 	for first := storage.TxID(1); first < 9; first += 3 {
 		n.Open(first, first+2)
 		n.Finalize(first, first+2)
@@ -66,41 +66,41 @@ func NewWatched(t *testing.T) *Watched {
 
 // Open starts a segment, and writes its transactions.
 func (n *Watched) Open(first, last storage.TxID) {
-	Must(n.T, n.J.StartLogSegment(n.W.Info(), first, Layout))
-	Must(n.T, n.J.Write(n.W.Info(), Writes(first, first, last)))
+	jt.Must(n.T, n.J.StartLogSegment(n.W.Info(), first, jt.Layout))
+	jt.Must(n.T, n.J.Write(n.W.Info(), jt.Writes(first, first, last)))
 	n.W.Committed = last
 }
 
 // Finalize finalizes a segment.
 func (n *Watched) Finalize(first, last storage.TxID) {
-	Must(n.T, n.J.FinalizeLogSegment(n.W.Info(), first, last))
+	jt.Must(n.T, n.J.FinalizeLogSegment(n.W.Info(), first, last))
 }
 
 // Restart closes the journal, and opens it again.
 func (n *Watched) Restart() {
-	Must(n.T, n.J.Close())
+	jt.Must(n.T, n.J.Close())
 	n.J = Open(n.T, n.Env)
 }
 
 // FinalPath returns the path of a finalized segment.
 func FinalPath(first, last storage.TxID) string {
-	return journaltest.CurrentDir + storage.FinalizedName(first, last)
+	return jt.CurrentDir + storage.FinalizedName(first, last)
 }
 
 // Put adds a finalized segment's file.
 func (n *Watched) Put(first, last storage.TxID) {
-	WriteFile(n.T, n.Mem, FinalPath(first, last), SegmentFile(first, last))
+	jt.WriteFile(n.T, n.Mem, FinalPath(first, last), jt.SegmentFile(first, last))
 }
 
 // PutEnded adds a segment file that ends with OP_END_LOG_SEGMENT.
 func (n *Watched) PutEnded(first, last storage.TxID) {
 	end := frame.Encode(23, last, nil)
-	WriteFile(n.T, n.Mem, FinalPath(first, last), append(SegmentFile(first, last-1), end...))
+	jt.WriteFile(n.T, n.Mem, FinalPath(first, last), append(jt.SegmentFile(first, last-1), end...))
 }
 
 // Remove removes a finalized segment's file.
 func (n *Watched) Remove(first, last storage.TxID) {
-	Must(n.T, n.Mem.Remove(FinalPath(first, last)))
+	jt.Must(n.T, n.Mem.Remove(FinalPath(first, last)))
 }
 
 // Tick advances the clock by the given number of seconds, calling CheckFiles once per second.
@@ -108,7 +108,7 @@ func (n *Watched) Tick(seconds int) {
 	n.T.Helper()
 	for range seconds {
 		n.Clock.Advance(time.Second)
-		Must(n.T, n.J.CheckFiles(n.T.Context()))
+		jt.Must(n.T, n.J.CheckFiles(n.T.Context()))
 	}
 }
 
@@ -116,7 +116,7 @@ func (n *Watched) Tick(seconds int) {
 func (n *Watched) WantManifest(want string) {
 	n.T.Helper()
 	m, err := n.J.EditLogManifest(1, true)
-	Must(n.T, err)
+	jt.Must(n.T, err)
 	if got := fmt.Sprint(m.Logs); got != "["+want+"]" {
 		n.T.Errorf("the manifest is %s, want [%s]; events %q", got, want, n.Events)
 	}
@@ -125,7 +125,7 @@ func (n *Watched) WantManifest(want string) {
 // WantFile checks that current/ contains the named file. The txids in name have no leading zeros.
 func (n *Watched) WantFile(name string) {
 	n.T.Helper()
-	if all := strings.Fields(ShortNames(strings.Join(Names(n.T, n.Mem, journaltest.CurrentDir), " "))); !slices.Contains(all, name) {
+	if all := strings.Fields(ShortNames(strings.Join(jt.Names(n.T, n.Mem, jt.CurrentDir), " "))); !slices.Contains(all, name) {
 		n.T.Errorf("there is no %s: %s", name, all)
 	}
 }
@@ -143,12 +143,12 @@ func (n *Watched) WantEvents(want ...string) {
 func WatchedDownload(t testing.TB, j *jnserver.Journal, first, last storage.TxID) *fetch.Download {
 	t.Helper()
 	base, err := j.SyncBase()
-	Must(t, err)
+	jt.Must(t, err)
 	w, err := j.BeginSync(base, storage.Range{First: first, Last: last})
-	Must(t, err)
-	_, err = w.Write(SegmentFile(first, last))
-	Must(t, err)
-	Must(t, w.Verify())
+	jt.Must(t, err)
+	_, err = w.Write(jt.SegmentFile(first, last))
+	jt.Must(t, err)
+	jt.Must(t, w.Verify())
 	return w
 }
 
@@ -157,7 +157,7 @@ func SyncIn(t testing.TB, j *jnserver.Journal, peersCommitted, first, last stora
 	t.Helper()
 	w := WatchedDownload(t, j, first, last)
 	refused, err := j.PromoteSynced([]*fetch.Download{w}, peersCommitted)
-	Must(t, err)
-	Must(t, j.EndSync(w))
+	jt.Must(t, err)
+	jt.Must(t, j.EndSync(w))
 	return refused[0]
 }

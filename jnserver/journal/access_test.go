@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
@@ -17,15 +17,15 @@ import (
 // from a NameNode.
 func TestRefreshSeesARepairedFile(t *testing.T) {
 	for _, name := range []string{"last-promised-epoch", "last-writer-epoch", "committed-txid"} {
-		mem, file := diskAfterAccept(t), currentDir+"/"+name
-		good := readFrom(t, mem, file)
-		writeTo(t, mem, file, []byte("bad"))
-		j := journal.AccessOf(openJournal(t, newEnv(mem, noFetch)))
+		mem, file := jt.DiskAfterAccept(t), jt.CurrentDir+"/"+name
+		good := jt.ReadFile(t, mem, file)
+		jt.WriteFile(t, mem, file, []byte("bad"))
+		j := journal.AccessOf(jt.Open(t, jt.NewEnv(mem, jt.NoFetch)))
 		fault := func() error { return cmp.Or(j.Published().EpochErr, j.Published().CommittedErr) }
 		if fault() == nil || j.Change(j.CheckUsable) == nil {
 			t.Fatalf("%s: the corruption was not detected", name)
 		}
-		writeTo(t, mem, file, good)
+		jt.WriteFile(t, mem, file, good)
 		j.Hold(j.Refresh)
 		if err := fault(); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -37,8 +37,8 @@ func TestRefreshSeesARepairedFile(t *testing.T) {
 // record cannot be read.
 func TestEndOfAnUntrustedSegment(t *testing.T) {
 	f := failingOn("open", "/paxos/4")
-	j, _ := written(t, newEnv(memfs.Inject(memfs.NewMem(), f.Hook), noFetch))
-	newWriter(t, j, 2)
+	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch))
+	jt.NewWriter(t, j, 2)
 	a := journal.AccessOf(j)
 	a.Hold(func() {
 		a.Repaired(4, 7)
@@ -55,30 +55,30 @@ func TestEndOfAnUntrustedSegment(t *testing.T) {
 // TestFailedRepairIsReported: the reason for a failed repair appears immediately in an event and in a new snapshot, and earlier snapshots
 // do not change.
 func TestFailedRepairIsReported(t *testing.T) {
-	env := newEnv(memfs.NewMem(), noFetch)
-	failed := journaltest.RecordEvents[journal.RepairFailed](&env.Events)
-	j, _ := written(t, env)
+	env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+	failed := jt.RecordEvents[journal.RepairFailed](&env.Events)
+	j, _ := jt.Written(t, env)
 	a := journal.AccessOf(j)
 	a.Hold(func() { a.MarkDamaged(1, "a wrong bit") })
 	earlier := j.Snapshot()
 	a.Hold(func() {
-		a.NotRepaired(1, errDisk)
-		wantCause(t, a.Published().Bad[0].NotRepaired, errDisk)
+		a.NotRepaired(1, jt.ErrDisk)
+		wantCause(t, a.Published().Bad[0].NotRepaired, jt.ErrDisk)
 	})
-	must(t, earlier.Bad[0].NotRepaired)
-	wantEvents(t, failed, journal.RepairFailed{Name: storage.FinalizedName(1, 3), Err: errDisk})
+	jt.Must(t, earlier.Bad[0].NotRepaired)
+	wantEvents(t, failed, journal.RepairFailed{Name: storage.FinalizedName(1, 3), Err: jt.ErrDisk})
 }
 
 // TestRefreshSeesAnEmptiedDirectory: once Refresh finds the directory empty, the journal stops reporting its old promised epoch. The call
 // fails if another process has locked the directory.
 func TestRefreshSeesAnEmptiedDirectory(t *testing.T) {
 	for _, taken := range []bool{false, true} {
-		env := newEnv(memfs.NewMem(), noFetch)
-		j, _ := written(t, env)
-		must(t, errors.Join(env.FS.RemoveAll(journalRoot), env.FS.Mkdir(journalRoot, 0o755)))
+		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		j, _ := jt.Written(t, env)
+		jt.Must(t, errors.Join(env.FS.RemoveAll(jt.Root), env.FS.Mkdir(jt.Root, 0o755)))
 		var want error
 		if taken {
-			openJournal(t, env)
+			jt.Open(t, env)
 			want = vfs.ErrLocked
 		}
 		a := journal.AccessOf(j)

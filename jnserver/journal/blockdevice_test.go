@@ -8,7 +8,7 @@ import (
 
 	"gojn/internal/testing/frame"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -23,7 +23,7 @@ func TestBlockDeviceThatRefusesWrites(t *testing.T) {
 			continue // edits go to the file system's journal first, so the test cannot tell which blocks to fail
 		}
 		for _, how := range []struct{ restart, synced bool }{{restart: true}, {}, {synced: true}, {restart: true, synced: true}} {
-			if how.synced != how.restart && i > 0 || raceEnabled && how.synced {
+			if how.synced != how.restart && i > 0 || jt.Race && how.synced {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s/restart=%t/O_DSYNC=%t", kind.Name, how.restart, how.synced), func(t *testing.T) {
@@ -35,18 +35,18 @@ func TestBlockDeviceThatRefusesWrites(t *testing.T) {
 
 func checkFailedDeviceWrites(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, restart, synced bool) {
 	root := d.Dir + "/ns1"
-	env := newEnv(vfs.OS(), noFetch)
+	env := jt.NewEnv(vfs.OS(), jt.NoFetch)
 	env.SyncedWrites = synced
-	j, err := journaltest.OpenJournal(env, "ns1", root)
-	must(t, err)
+	j, err := jt.OpenJournal(env, "ns1", root)
+	jt.Must(t, err)
 	defer func() { _ = j.Close() }()
-	must(t, j.Format(formatRequest()))
-	w := newWriter(t, j, 1)
-	must(t, j.StartLogSegment(w.Info(), 1, layout))
+	jt.Must(t, j.Format(jt.FormatRequest()))
+	w := jt.NewWriter(t, j, 1)
+	jt.Must(t, j.StartLogSegment(w.Info(), 1, jt.Layout))
 	// Fill the first block, so that the next batch starts on a block boundary and fails from its first byte. The loop driver reports
 	// success for a write that fails partway.
-	filling := frameOf(4, vfstest.Block-editlog.HeaderLen-3*frameLen)
-	must(t, j.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 4, Records: append(frames(1, 3), filling...)}))
+	filling := frameOf(4, vfstest.Block-editlog.HeaderLen-3*jt.FrameLen)
+	jt.Must(t, j.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 4, Records: append(jt.Frames(1, 3), filling...)}))
 	file := root + "/current/" + storage.InProgressName(1)
 	const acked, last, blocks = 4, 1500, 256
 	switch {
@@ -57,39 +57,39 @@ func checkFailedDeviceWrites(t *testing.T, d *vfstest.Disk, kind vfstest.FileSys
 	default: // with copy-on-write, each write goes to unused blocks
 		d.Refuse(d.DataBlocks(0))
 	}
-	if err := j.Write(w.Info(), writes(1, 5, last)); err == nil {
+	if err := j.Write(w.Info(), jt.Writes(1, 5, last)); err == nil {
 		t.Fatal("a batch was acknowledged although the device refused the write")
 	}
 	wantCacheHidesFailedWrite(t, file, last)
 	d.Mend()
 	if restart {
-		must(t, j.Close())
-		j, err = journaltest.OpenJournal(env, "ns1", root)
-		must(t, err)
+		jt.Must(t, j.Close())
+		j, err = jt.OpenJournal(env, "ns1", root)
+		jt.Must(t, err)
 		defer func() { _ = j.Close() }()
 	}
-	w = newWriter(t, j, 2)
+	w = jt.NewWriter(t, j, 2)
 	answer, err := j.PrepareRecovery(w.Info(), 1)
-	must(t, err)
+	jt.Must(t, err)
 	there := d.Image()
 	if answer.Segment == nil || answer.Segment.End < acked {
 		t.Fatalf("prepareRecovery returned %v, but txid %d was acknowledged", answer.Segment, acked)
 	}
 	end := answer.Segment.End
-	if shown, err := readSegment(t, j, 1); err != nil || shown.End != end {
+	if shown, err := jt.ReadSegment(t, j, 1); err != nil || shown.End != end {
 		t.Errorf("readers see txids up to %d (error %v), want the recovered end", shown.End, err)
 	}
-	must(t, j.FinalizeLogSegment(w.Info(), 1, end))
-	must(t, j.StartLogSegment(w.Info(), end+1, layout))
-	must(t, j.Write(w.Info(), writes(end+1, end+1, last+10)))
-	must(t, j.Close())
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 1, end))
+	jt.Must(t, j.StartLogSegment(w.Info(), end+1, jt.Layout))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(end+1, end+1, last+10)))
+	jt.Must(t, j.Close())
 
 	d.PowerCut(there)
-	j, err = journaltest.OpenJournal(env, "ns1", root)
-	must(t, err)
+	j, err = jt.OpenJournal(env, "ns1", root)
+	jt.Must(t, err)
 	defer func() { _ = j.Close() }()
-	after, err := j.PrepareRecovery(newWriter(t, j, 3).Info(), 1)
-	must(t, err)
+	after, err := j.PrepareRecovery(jt.NewWriter(t, j, 3).Info(), 1)
+	jt.Must(t, err)
 	if after.Segment == nil || answer.Segment == nil || after.Segment.End != answer.Segment.End {
 		t.Errorf("prepareRecovery answered %v, a power cut left %v", answer.Segment, after.Segment)
 	}
@@ -99,7 +99,7 @@ func checkFailedDeviceWrites(t *testing.T, d *vfstest.Disk, kind vfstest.FileSys
 func wantCacheHidesFailedWrite(t *testing.T, file string, last storage.TxID) {
 	t.Helper()
 	f, err := os.Open(file)
-	must(t, err)
+	jt.Must(t, err)
 	defer func() { _ = f.Close() }()
 	err = f.Sync()
 	if err != nil { // the kernel retried the writeback on its own, and reports that failure once
@@ -109,7 +109,7 @@ func wantCacheHidesFailedWrite(t *testing.T, file string, last storage.TxID) {
 		t.Fatalf("a later fsync fails on this kernel: %v", err)
 	}
 	data, err := os.ReadFile(file)
-	must(t, err)
+	jt.Must(t, err)
 	if scan, err := editlog.ScanSegment(bytes.NewReader(data), int64(len(data))); err != nil || scan.End != last {
 		t.Fatalf("the cache shows up to %d, %v", scan.End, err)
 	}

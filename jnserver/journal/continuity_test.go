@@ -8,7 +8,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -16,19 +16,19 @@ import (
 // A failover holds a journal and the NameNode that is about to start a segment on it.
 type failover struct {
 	t        *testing.T
-	env      journaltest.Env
+	env      jt.Env
 	j        *journal.Journal
-	w        *writer
+	w        *jt.Writer
 	replaced storage.TxID
 }
 
 func newFailover(t *testing.T) *failover {
-	o := &failover{t: t, env: journaltest.NewEnv(memfs.NewMem(), fetchBytes(nil)), w: &writer{}}
+	o := &failover{t: t, env: jt.NewEnv(memfs.NewMem(), jt.FetchBytes(nil)), w: &jt.Writer{}}
 	o.env.Add = func(journal.Access) journal.Extensions {
 		return journal.Extensions{ReplacedUpTo: func(storage.Namespace) storage.TxID { return o.replaced }}
 	}
-	o.j = openJournal(t, o.env)
-	must(t, o.j.Format(journaltest.FormatRequest()))
+	o.j = jt.Open(t, o.env)
+	jt.Must(t, o.j.Format(jt.FormatRequest()))
 	return o
 }
 
@@ -38,36 +38,36 @@ func (o *failover) do(step string) {
 	var what string
 	var first, last storage.TxID
 	_, _ = fmt.Sscan(step, &what, &first, &last) // most steps have fewer words
-	j, w, dir := o.j, o.w, journaltest.Root+"/current/"
+	j, w, dir := o.j, o.w, jt.Root+"/current/"
 	switch what {
 	case "elect":
-		o.w = journaltest.NewWriter(o.t, j, w.Epoch+1)
+		o.w = jt.NewWriter(o.t, j, w.Epoch+1)
 	case "upgrade": // the argument is added to the cTime
-		info := journaltest.Info
+		info := jt.Info
 		info.CTime += int64(first)
-		must(o.t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(info)))
+		jt.Must(o.t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(info)))
 	case "stray-upgrade":
-		journaltest.WantError(o.t, j.DoUpgrade(journaltest.Info), javaerr.IllegalState, "")
+		jt.WantError(o.t, j.DoUpgrade(jt.Info), javaerr.IllegalState, "")
 	case "rollback":
-		must(o.t, j.DoRollback())
+		jt.Must(o.t, j.DoRollback())
 	case "elect-upgraded": // the argument is added to the NameNode's cTime
-		info := journaltest.Info
+		info := jt.Info
 		info.CTime += int64(first)
-		o.w = &writer{Epoch: w.Epoch + 1}
+		o.w = &jt.Writer{Epoch: w.Epoch + 1}
 		_, _, err := j.NewEpoch(info, o.w.Epoch, "")
-		must(o.t, err)
+		jt.Must(o.t, err)
 	case "format": // the argument is the last txid of the journal that the format replaces
-		must(o.t, j.Format(journal.FormatRequest{Info: journaltest.Info, Force: new(true)}))
+		jt.Must(o.t, j.Format(journal.FormatRequest{Info: jt.Info, Force: new(true)}))
 		o.replaced = first
-		o.w = &writer{}
+		o.w = &jt.Writer{}
 	case "elect-elsewhere":
-		o.w = &writer{Epoch: w.Epoch + 1}
+		o.w = &jt.Writer{Epoch: w.Epoch + 1}
 	case "committed":
 		w.Committed = first
 	case "start":
-		must(o.t, j.StartLogSegment(w.Info(), first, layout))
+		jt.Must(o.t, j.StartLogSegment(w.Info(), first, jt.Layout))
 	case "write":
-		must(o.t, errors.Join(j.StartLogSegment(w.Info(), first, layout), j.Write(w.Info(), journaltest.Writes(first, first, last))))
+		jt.Must(o.t, errors.Join(j.StartLogSegment(w.Info(), first, jt.Layout), j.Write(w.Info(), jt.Writes(first, first, last))))
 	case "prepare":
 		_, _ = j.PrepareRecovery(w.Info(), first) // this node's part in a recovery may fail
 	case "accept", "accept-finalized":
@@ -75,23 +75,23 @@ func (o *failover) do(step string) {
 	case "finalize":
 		_ = j.FinalizeLogSegment(w.Info(), first, last)
 	case "discard":
-		must(o.t, j.DiscardSegments(first))
+		jt.Must(o.t, j.DiscardSegments(first))
 	case "allow":
-		must(o.t, j.AllowGap(first))
+		jt.Must(o.t, j.AllowGap(first))
 	case "file":
-		journaltest.WriteFile(o.t, o.env.FS, dir+storage.FinalizedName(first, last), segmentFile(first, last))
+		jt.WriteFile(o.t, o.env.FS, dir+storage.FinalizedName(first, last), jt.SegmentFile(first, last))
 	case "remove":
-		must(o.t, o.env.FS.Remove(dir+storage.FinalizedName(first, last)))
+		jt.Must(o.t, o.env.FS.Remove(dir+storage.FinalizedName(first, last)))
 	case "wipe":
-		o.j, _, o.env = wipedJournal(o.t, nil)
+		o.j, _, o.env = jt.Wiped(o.t, nil)
 	case "heartbeat":
-		must(o.t, j.Heartbeat(w.Info()))
+		jt.Must(o.t, j.Heartbeat(w.Info()))
 	case "slow-restart":
 		o.env.Background = func(func()) {}
 		fallthrough
 	case "restart":
-		must(o.t, j.Close())
-		o.j = openJournal(o.t, o.env)
+		jt.Must(o.t, j.Close())
+		o.j = jt.Open(o.t, o.env)
 	default:
 		o.t.Fatalf("no such step: %s", step)
 	}
@@ -199,12 +199,12 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 					o.do(step)
 				}
 				before := o.j.Snapshot()
-				err := o.j.StartLogSegment(o.w.Info(), first, layout)
+				err := o.j.StartLogSegment(o.w.Info(), first, jt.Layout)
 				if refusal == "" {
-					must(t, err)
+					jt.Must(t, err)
 					return
 				}
-				journaltest.WantError(t, err, javaerr.IllegalState, refusal)
+				jt.WantError(t, err, javaerr.IllegalState, refusal)
 				if now := o.j.Snapshot(); now.Writer != before.Writer || !slices.Equal(now.Segments, before.Segments) {
 					t.Errorf("the refused call changed the journal: writer epoch %d, segments %v", now.Writer, now.Segments)
 				}
@@ -218,12 +218,12 @@ func TestAllowGapOverwritesNothing(t *testing.T) {
 	for _, step := range []string{"elect", "write 1 8", "finalize 1 8"} {
 		o.do(step)
 	}
-	journaltest.WantError(t, o.j.AllowGap(8), javaerr.IllegalArgument, "overwrite committed edits")
+	jt.WantError(t, o.j.AllowGap(8), javaerr.IllegalArgument, "overwrite committed edits")
 	o.do("committed 12")
 	o.do("write 9 13")
-	journaltest.WantError(t, o.j.AllowGap(12), javaerr.IllegalArgument, "overwrite committed edits")
-	must(t, o.j.Close())
-	journaltest.WantError(t, openJournal(t, journaltest.NewEnv(memfs.NewMem(), fetchBytes(nil))).AllowGap(5), javaerr.JournalNotFormatted, "")
+	jt.WantError(t, o.j.AllowGap(12), javaerr.IllegalArgument, "overwrite committed edits")
+	jt.Must(t, o.j.Close())
+	jt.WantError(t, jt.Open(t, jt.NewEnv(memfs.NewMem(), jt.FetchBytes(nil))).AllowGap(5), javaerr.JournalNotFormatted, "")
 }
 
 // TestRefusedStartHidesNoSegment: if this node accepts a startLogSegment that the other nodes refuse, the empty file does not keep the next
@@ -246,7 +246,7 @@ func TestSetEmptyAside(t *testing.T) {
 	}
 	a := journal.AccessOf(o.j)
 	for _, r := range []storage.Range{{First: 2, Last: 5}, {First: 7, Last: 9}} {
-		must(t, a.Change(func() error { return a.SetEmptyAside(r) }))
+		jt.Must(t, a.Change(func() error { return a.SetEmptyAside(r) }))
 	}
 	var left []storage.TxID
 	for _, s := range o.j.Snapshot().Segments {

@@ -14,7 +14,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs/memfs"
@@ -23,34 +23,34 @@ import (
 // TestJournaledEdits: getJournaledEdits returns the right edits or error for each starting txid and maximum count, within one segment and
 // across two (Java Journal.getJournaledEdits).
 func TestJournaledEdits(t *testing.T) {
-	j, w := written(t, withEdits(newEnv(memfs.NewMem(), noFetch), 1<<20))
-	must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
+	j, w := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	jt.Must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
 	for since := storage.TxID(1); since <= 8; since++ {
 		for most := int32(1); most < 12; most++ {
-			wantEdits(t, j, since, most, min(since+storage.TxID(most)-1, 8))
+			jt.WantEdits(t, j, since, most, min(since+storage.TxID(most)-1, 8))
 		}
 	}
-	wantEdits(t, j, 1, 1<<31-1, 8)
+	jt.WantEdits(t, j, 1, 1<<31-1, 8)
 	if e, err := j.JournaledEdits(9, 5); err != nil || e.Parts != nil || e.Count != 0 {
 		t.Errorf("got %+v, %v; want no new edits", e, err)
 	}
-	wantNoEdits(t, j, 10, javaerr.NewerTxnID, "Highest txn ID available in the journal is 8, but requested txns starting at 10.")
-	wantNoEdits(t, j, 0, javaerr.CacheMiss, "Cache started at txn ID 1 but requested txns starting at 0.")
-	wantNoEdits(t, j, storage.InvalidTxID, javaerr.CacheMiss, "Cache started at txn ID 1")
+	jt.WantNoEdits(t, j, 10, javaerr.NewerTxnID, "Highest txn ID available in the journal is 8, but requested txns starting at 10.")
+	jt.WantNoEdits(t, j, 0, javaerr.CacheMiss, "Cache started at txn ID 1 but requested txns starting at 0.")
+	jt.WantNoEdits(t, j, storage.InvalidTxID, javaerr.CacheMiss, "Cache started at txn ID 1")
 	for _, most := range []int32{0, -1, -1 << 31} {
 		_, err := j.JournaledEdits(3, most)
-		wantError(t, err, javaerr.IOException, "at least one transaction")
+		jt.WantError(t, err, javaerr.IOException, "at least one transaction")
 		_, err = j.JournaledEdits(0, most) // Java checks the maximum last
-		wantError(t, err, javaerr.CacheMiss, "Cache started")
+		jt.WantError(t, err, javaerr.CacheMiss, "Cache started")
 	}
-	off, _ := written(t, newEnv(memfs.NewMem(), noFetch))
-	wantNoEdits(t, off, 100, javaerr.IOException, "The journal edits cache is not enabled, which is a requirement to fetch "+
+	off, _ := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	jt.WantNoEdits(t, off, 100, javaerr.IOException, "The journal edits cache is not enabled, which is a requirement to fetch "+
 		"journaled edits via RPC. Please enable it via dfs.ha.tail-edits.in-progress")
 	// A node that knows it is lagging must not report that there are no new edits, because another node has txid 9.
 	w.Committed = 9
-	must(t, j.Heartbeat(w.Info()))
-	wantNoEdits(t, j, 9, javaerr.NewerTxnID, "Highest txn ID available in the journal is 8, but requested txns starting at 9.")
-	wantEdits(t, j, 8, 5, 8)
+	jt.Must(t, j.Heartbeat(w.Info()))
+	jt.WantNoEdits(t, j, 9, javaerr.NewerTxnID, "Highest txn ID available in the journal is 8, but requested txns starting at 9.")
+	jt.WantEdits(t, j, 8, 5, 8)
 }
 
 // TestFailedWriteIsNotTailed: getJournaledEdits never serves a batch whose write or sync failed, but does serve earlier batches and those
@@ -58,144 +58,144 @@ func TestJournaledEdits(t *testing.T) {
 func TestFailedWriteIsNotTailed(t *testing.T) {
 	for _, kind := range []string{"writeat", "syncdata"} {
 		t.Run(kind, func(t *testing.T) {
-			f := &failing{Match: func(op memfs.Op) bool {
+			f := &jt.Fault{Match: func(op memfs.Op) bool {
 				return op.Kind == kind && strings.HasSuffix(op.Path, storage.InProgressName(4))
 			}}
-			j, w := written(t, withEdits(newEnv(memfs.Inject(memfs.NewMem(), f.Hook), noFetch), 1<<20))
+			j, w := jt.Written(t, withEdits(jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch), 1<<20))
 			f.Armed = true
-			if err := j.Write(w.Info(), writes(4, 9, 12)); err == nil {
+			if err := j.Write(w.Info(), jt.Writes(4, 9, 12)); err == nil {
 				t.Fatal("the write did not fail")
 			}
-			wantEdits(t, j, 4, 100, 8)
+			jt.WantEdits(t, j, 4, 100, 8)
 			if e, err := j.JournaledEdits(9, 100); err != nil || e.Count != 0 {
 				t.Errorf("served %d transactions of the failed batch, error %v", e.Count, err)
 			}
-			wantNoEdits(t, j, 10, javaerr.NewerTxnID, "")
+			jt.WantNoEdits(t, j, 10, javaerr.NewerTxnID, "")
 			f.Armed = false
-			must(t, j.StartLogSegment(w.Info(), 13, layout))
-			must(t, j.Write(w.Info(), writes(13, 13, 14)))
-			wantEdits(t, j, 13, 100, 14)
-			wantNoEdits(t, j, 8, javaerr.CacheMiss, "Cache started at txn ID 13 but requested txns starting at 8.")
+			jt.Must(t, j.StartLogSegment(w.Info(), 13, jt.Layout))
+			jt.Must(t, j.Write(w.Info(), jt.Writes(13, 13, 14)))
+			jt.WantEdits(t, j, 13, 100, 14)
+			jt.WantNoEdits(t, j, 8, javaerr.CacheMiss, "Cache started at txn ID 13 but requested txns starting at 8.")
 		})
 	}
 }
 
 // TestUnansweredIsNotTailed: a batch that is being synced is not served.
 func TestUnansweredIsNotTailed(t *testing.T) {
-	g := newGate()
+	g := jt.NewGate()
 	fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
 		if op.Kind == "syncdata" {
 			g.Pass()
 		}
 		return nil
 	})
-	j, w := written(t, withEdits(newEnv(fsys, noFetch), 1<<20))
+	j, w := jt.Written(t, withEdits(jt.NewEnv(fsys, jt.NoFetch), 1<<20))
 	g.Armed.Store(true)
 	done := make(chan error, 1)
-	go func() { done <- j.Write(w.Info(), writes(4, 9, 10)) }()
+	go func() { done <- j.Write(w.Info(), jt.Writes(4, 9, 10)) }()
 	<-g.Arrived
-	wantEdits(t, j, 4, 100, 8)
-	wantNoEdits(t, j, 10, javaerr.NewerTxnID, "")
+	jt.WantEdits(t, j, 4, 100, 8)
+	jt.WantNoEdits(t, j, 10, javaerr.NewerTxnID, "")
 	close(g.Open)
-	must(t, <-done)
-	wantEdits(t, j, 4, 100, 10)
+	jt.Must(t, <-done)
+	jt.WantEdits(t, j, 4, 100, 10)
 	w.Committed = 12
-	must(t, j.Write(w.Info(), writes(4, 11, 12)))
-	wantEdits(t, j, 4, 100, 12)
+	jt.Must(t, j.Write(w.Info(), jt.Writes(4, 11, 12)))
+	jt.WantEdits(t, j, 4, 100, 12)
 }
 
 // TestCacheServesOnlyEditsStillInLog: after each call that may remove edits from the log, getJournaledEdits serves only those that are
 // still part of it.
 func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
-	accept := func(last storage.TxID) func(t *testing.T, j *journal.Journal, w *writer) {
-		return func(t *testing.T, j *journal.Journal, _ *writer) {
-			w := newWriter(t, j, 2)
+	accept := func(last storage.TxID) func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+		return func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			w := jt.NewWriter(t, j, 2)
 			_, err := j.PrepareRecovery(w.Info(), 4)
-			must(t, err)
-			must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: last, InProgress: true}, "x"))
+			jt.Must(t, err)
+			jt.Must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: last, InProgress: true}, "x"))
 		}
 	}
-	commit := func(last storage.TxID) func(t *testing.T, j *journal.Journal, w *writer) {
-		return func(t *testing.T, j *journal.Journal, w *writer) {
+	commit := func(last storage.TxID) func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+		return func(t *testing.T, j *journal.Journal, w *jt.Writer) {
 			w.Committed = last
-			must(t, j.Heartbeat(w.Info()))
+			jt.Must(t, j.Heartbeat(w.Info()))
 		}
 	}
-	type change = func(t *testing.T, j *journal.Journal, w *writer)
+	type change = func(t *testing.T, j *journal.Journal, w *jt.Writer)
 	for name, tc := range map[string]struct {
 		changes []change
 		last    storage.TxID // the last txid served when reading from txid 1, or 0 if none is served
 	}{
 		"nothing":                    {nil, 8},
-		"a new epoch":                {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 8},
-		"a new epoch, all committed": {[]change{commit(8), func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 8},
-		"heartbeat with a higher epoch": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
-			must(t, j.Heartbeat((&writer{Epoch: 5}).Info()))
+		"a new epoch":                {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) { jt.NewWriter(t, j, 2) }}, 8},
+		"a new epoch, all committed": {[]change{commit(8), func(t *testing.T, j *journal.Journal, _ *jt.Writer) { jt.NewWriter(t, j, 2) }}, 8},
+		"heartbeat with a higher epoch": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			jt.Must(t, j.Heartbeat((&jt.Writer{Epoch: 5}).Info()))
 		}}, 8},
-		"a later writer's committed txid": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
-			must(t, j.Heartbeat((&writer{Epoch: 5, Committed: 8}).Info()))
+		"a later writer's committed txid": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			jt.Must(t, j.Heartbeat((&jt.Writer{Epoch: 5, Committed: 8}).Info()))
 		}}, 6},
-		"a later writer's segment": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
-			must(t, j.StartLogSegment((&writer{Epoch: 5}).Info(), 9, layout))
+		"a later writer's segment": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			jt.Must(t, j.StartLogSegment((&jt.Writer{Epoch: 5}).Info(), 9, jt.Layout))
 		}}, 6},
 		"recovery truncates the segment": {[]change{accept(7)}, 3},
 		"recovery extends the segment":   {[]change{accept(12)}, 3},
 		"recovery without a download":    {[]change{accept(8)}, 8},
 		"all committed, no download":     {[]change{commit(8), accept(8)}, 8},
-		"the segment finalized": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
-			must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+		"the segment finalized": {[]change{func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+			jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 		}}, 8},
-		"the next segment": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
-			must(t, j.StartLogSegment(w.Info(), 9, layout))
+		"the next segment": {[]change{func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+			jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
 		}}, 8},
-		"new segment overlaps the cache": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
-			must(t, j.StartLogSegment(w.Info(), 7, layout))
+		"new segment overlaps the cache": {[]change{func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+			jt.Must(t, j.StartLogSegment(w.Info(), 7, jt.Layout))
 		}}, 6},
-		"purged": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
-			must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+		"purged": {[]change{func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+			jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 4))
 		}}, 8},
-		"discarded": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
-			must(t, j.DiscardSegments(4))
+		"discarded": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			jt.Must(t, j.DiscardSegments(4))
 		}}, 0},
-		"formatted": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
-			r, force := formatRequest(), true
+		"formatted": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			r, force := jt.FormatRequest(), true
 			r.Force = &force
-			must(t, j.Format(r))
+			jt.Must(t, j.Format(r))
 		}}, 0},
-		"upgraded": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
-			must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(fixtureInfo)))
+		"upgraded": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			jt.Must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.Info)))
 		}}, 8},
-		"rolled back": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
-			must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(fixtureInfo), j.DoRollback()))
+		"rolled back": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) {
+			jt.Must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.Info), j.DoRollback()))
 		}}, 0},
-		"superseded": {[]change{func(_ *testing.T, j *journal.Journal, _ *writer) {
+		"superseded": {[]change{func(_ *testing.T, j *journal.Journal, _ *jt.Writer) {
 			a := journal.AccessOf(j)
 			a.Hold(func() { a.Superseded(j.Snapshot().Segments[1:]) })
 		}}, 3},
-		"a recovery of an earlier segment": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
-			must(t, errors.Join(j.StartLogSegment(w.Info(), 9, layout), j.Write(w.Info(), writes(9, 9, 9))))
+		"a recovery of an earlier segment": {[]change{func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+			jt.Must(t, errors.Join(j.StartLogSegment(w.Info(), 9, jt.Layout), j.Write(w.Info(), jt.Writes(9, 9, 9))))
 		}, accept(8)}, 8},
-		"a miscounted batch": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
-			must(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: 2, Records: frames(9, 9)}))
+		"a miscounted batch": {[]change{func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+			jt.Must(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: 2, Records: jt.Frames(9, 9)}))
 		}}, 0},
-		"a torn batch": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
-			must(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: 1, Records: frames(9, 9)[:20]}))
+		"a torn batch": {[]change{func(t *testing.T, j *journal.Journal, w *jt.Writer) {
+			jt.Must(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: 1, Records: jt.Frames(9, 9)[:20]}))
 		}}, 0},
-		"closed": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { must(t, j.Close()) }}, 0},
+		"closed": {[]change{func(t *testing.T, j *journal.Journal, _ *jt.Writer) { jt.Must(t, j.Close()) }}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			copied := storage.TxID(7)
 			if name == "recovery extends the segment" {
 				copied = 12
 			}
-			env := withEdits(newEnv(memfs.NewMem(), fetchBytes(segmentFile(4, copied))), 1<<20)
-			lost := journaltest.RecordEvents[journal.EditsCacheLost](&env.Events)
-			j, w := written(t, env)
+			env := withEdits(jt.NewEnv(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(4, copied))), 1<<20)
+			lost := jt.RecordEvents[journal.EditsCacheLost](&env.Events)
+			j, w := jt.Written(t, env)
 			for _, change := range tc.changes {
 				change(t, j, w)
 			}
 			if tc.last > 0 {
-				wantEdits(t, j, 1, 100, tc.last)
+				jt.WantEdits(t, j, 1, 100, tc.last)
 			} else if e, err := j.JournaledEdits(1, 100); err == nil && e.Count > 0 {
 				t.Errorf("%d transactions were served, want none", e.Count)
 			}
@@ -213,25 +213,25 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 // any part of the last batch before it is known to be committed, and the next writer's first batch. A NameNode treats a CacheMissException
 // like a dead node.
 func TestFailoverCausesNoCacheMiss(t *testing.T) {
-	j, _ := written(t, withEdits(newEnv(memfs.NewMem(), noFetch), 1<<20))
+	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
 	wantAll := func(last storage.TxID) {
 		t.Helper()
 		for since := storage.TxID(1); since <= last; since++ {
-			wantEdits(t, j, since, 100, last)
-			wantEdits(t, j, since, 1, since)
+			jt.WantEdits(t, j, since, 100, last)
+			jt.WantEdits(t, j, since, 1, since)
 		}
 	}
 	wantAll(8)
-	w := newWriter(t, j, 2)
+	w := jt.NewWriter(t, j, 2)
 	wantAll(8)
-	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x"))
+	jt.Must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x"))
 	wantAll(8)
-	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	must(t, j.StartLogSegment(w.Info(), 9, layout))
-	must(t, j.Write(w.Info(), writes(9, 9, 9)))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(9, 9, 9)))
 	wantAll(9)
 	w.Committed = 9
-	must(t, j.Write(w.Info(), writes(9, 10, 10)))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(9, 10, 10)))
 	wantAll(10)
 }
 
@@ -243,11 +243,11 @@ func withCommitted(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo
 // TestStaleBatchIsWithheld: a node that missed a later writer's recovery does not serve the old writer's uncommitted batch, even though the
 // later writer's committed txid covers it.
 func TestStaleBatchIsWithheld(t *testing.T) {
-	j, _ := written(t, withEdits(newEnv(memfs.NewMem(), noFetch), 1<<20))
-	must(t, j.Heartbeat(withCommitted(journal.RequestInfo{Epoch: 2}, 8)))
-	wantEdits(t, j, 5, 100, 6)
-	wantNoEdits(t, j, 7, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
-	wantNoEdits(t, j, 8, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
+	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	jt.Must(t, j.Heartbeat(withCommitted(journal.RequestInfo{Epoch: 2}, 8)))
+	jt.WantEdits(t, j, 5, 100, 6)
+	jt.WantNoEdits(t, j, 7, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
+	jt.WantNoEdits(t, j, 8, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
 }
 
 // TestAcceptedBatchIsServed: a node that accepted a recovery and missed only the finalizeLogSegment keeps serving the last batch, unless
@@ -264,18 +264,18 @@ func TestAcceptedBatchIsServed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			mem := memfs.NewMem()
-			j, _ := written(t, withEdits(newEnv(mem, noFetch), 1<<20))
-			w := newWriter(t, j, 2)
+			j, _ := jt.Written(t, withEdits(jt.NewEnv(mem, jt.NoFetch), 1<<20))
+			w := jt.NewWriter(t, j, 2)
 			if tt.recordFails {
-				must(t, mem.RemoveAll(currentDir+"paxos"))
-				writeTo(t, mem, currentDir+"paxos", nil)
+				jt.Must(t, mem.RemoveAll(jt.CurrentDir+"paxos"))
+				jt.WriteFile(t, mem, jt.CurrentDir+"paxos", nil)
 			}
 			err := j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x")
 			if (err != nil) != tt.recordFails {
 				t.Fatalf("acceptRecovery: %v", err)
 			}
-			must(t, j.Heartbeat(withCommitted(journal.RequestInfo{Epoch: tt.writer, Serial: 100}, 9)))
-			wantEdits(t, j, 5, 100, tt.last)
+			jt.Must(t, j.Heartbeat(withCommitted(journal.RequestInfo{Epoch: tt.writer, Serial: 100}, 9)))
+			jt.WantEdits(t, j, 5, 100, tt.last)
 		})
 	}
 }
@@ -298,10 +298,10 @@ func TestStaleSegment(t *testing.T) {
 		"more is committed after a restart":      {true, beat(1, 9), true},
 	} {
 		mem := memfs.NewMem()
-		j, _ := written(t, newEnv(mem, noFetch))
-		must(t, j.Heartbeat(tt.call))
+		j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
+		jt.Must(t, j.Heartbeat(tt.call))
 		if tt.restart {
-			j = openJournal(t, newEnv(diskAfterKill(mem), noFetch))
+			j = jt.Open(t, jt.NewEnv(jt.Everything(mem), jt.NoFetch))
 		}
 		m, err := j.EditLogManifest(4, true)
 		want := []journal.ManifestLog{{First: 4, Last: 8, InProgress: true, Stale: tt.stale}}
@@ -314,25 +314,25 @@ func TestStaleSegment(t *testing.T) {
 // TestCacheMissIfLaterEditsMayExist: getJournaledEdits returns a CacheMissException if the cache ends before a later segment, or if the
 // node was wiped or cannot open its journal. A NameNode would mistake a short or empty response for the end of the log.
 func TestCacheMissIfLaterEditsMayExist(t *testing.T) {
-	j, _ := written(t, withEdits(newEnv(memfs.NewMem(), fetchBytes(segmentFile(20, 21))), 1<<20))
-	w := newWriter(t, j, 2)
-	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 20, End: 21, InProgress: true}, "x"))
-	must(t, j.FinalizeLogSegment(w.Info(), 20, 21))
-	wantNoEdits(t, j, 1, javaerr.CacheMiss, "Newest txn ID available in the cache is 8")
+	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(20, 21))), 1<<20))
+	w := jt.NewWriter(t, j, 2)
+	jt.Must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 20, End: 21, InProgress: true}, "x"))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 20, 21))
+	jt.WantNoEdits(t, j, 1, javaerr.CacheMiss, "Newest txn ID available in the cache is 8")
 
-	wiped := openJournal(t, withEdits(newEnv(memfs.NewMem(), noFetch), 1<<20))
-	must(t, wiped.FormatLikePeer(j.Snapshot().Info))
-	wantNoEdits(t, wiped, 1, javaerr.CacheMiss, "may have lost later ones")
+	wiped := jt.Open(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	jt.Must(t, wiped.FormatLikePeer(j.Snapshot().Info))
+	jt.WantNoEdits(t, wiped, 1, javaerr.CacheMiss, "may have lost later ones")
 
 	for _, spoil := range []func(*memfs.Mem){
-		func(mem *memfs.Mem) { must(t, mem.Remove(currentDir+"VERSION")) },
-		func(mem *memfs.Mem) { must(t, mem.RemoveAll(journalRoot)); writeTo(t, mem, journalRoot, nil) },
+		func(mem *memfs.Mem) { jt.Must(t, mem.Remove(jt.CurrentDir+"VERSION")) },
+		func(mem *memfs.Mem) { jt.Must(t, mem.RemoveAll(jt.Root)); jt.WriteFile(t, mem, jt.Root, nil) },
 	} {
 		mem := memfs.NewMem()
-		written(t, newEnv(mem, noFetch))
-		mem = diskAfterKill(mem)
+		jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
+		mem = jt.Everything(mem)
 		spoil(mem)
-		wantNoEdits(t, openJournal(t, withEdits(newEnv(mem, noFetch), 1<<20)), 1, javaerr.CacheMiss, "may have lost later ones")
+		jt.WantNoEdits(t, jt.Open(t, withEdits(jt.NewEnv(mem, jt.NoFetch), 1<<20)), 1, javaerr.CacheMiss, "may have lost later ones")
 	}
 }
 
@@ -340,25 +340,25 @@ func TestCacheMissIfLaterEditsMayExist(t *testing.T) {
 // where the last segment ends.
 func TestEditsAfterARestart(t *testing.T) {
 	mem := memfs.NewMem()
-	_, w := written(t, newEnv(mem, noFetch))
-	j := openJournal(t, withEdits(newEnv(diskAfterKill(mem), noFetch), 1<<20))
-	wantNoEdits(t, j, 8, javaerr.CacheMiss, "Cache is empty")
+	_, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
+	j := jt.Open(t, withEdits(jt.NewEnv(jt.Everything(mem), jt.NoFetch), 1<<20))
+	jt.WantNoEdits(t, j, 8, javaerr.CacheMiss, "Cache is empty")
 	if e, err := j.JournaledEdits(9, 5); err != nil || e.Parts != nil {
 		t.Errorf("got %d transactions, %v; want none", e.Count, err)
 	}
-	must(t, j.StartLogSegment(w.Info(), 9, layout))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
 	if e, err := j.JournaledEdits(9, 5); err != nil || e.Parts != nil {
 		t.Errorf("got %d transactions, %v; want none", e.Count, err)
 	}
-	wantError(t, j.Write(w.Info(), writes(4, 9, 9)), javaerr.JournalOutOfSync, "Writer out of sync")
-	wantNoEdits(t, j, 9, javaerr.CacheMiss, "it is not known what edits_inprogress_0000000000000000009 holds after it")
+	jt.WantError(t, j.Write(w.Info(), jt.Writes(4, 9, 9)), javaerr.JournalOutOfSync, "Writer out of sync")
+	jt.WantNoEdits(t, j, 9, javaerr.CacheMiss, "it is not known what edits_inprogress_0000000000000000009 holds after it")
 }
 
 // TestCachedEditsMatchSegmentFiles: in random sequences of writes, disk failures and recoveries, getJournaledEdits serves the same bytes as
 // /getJournal, and nothing beyond the snapshot's highest txid.
 func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 	served := 0
-	for seed := range uint64(15 / journaltest.Sampled) {
+	for seed := range uint64(15 / jt.Sampled) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		var fails string
 		fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
@@ -368,30 +368,30 @@ func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 			return nil
 		})
 		var copied []byte
-		fetch := fetchFunc(func(ctx context.Context, url string, dst io.Writer) (int64, error) {
-			return fetchBytes(copied)(ctx, url, dst)
+		fetch := jt.FetchFunc(func(ctx context.Context, url string, dst io.Writer) (int64, error) {
+			return jt.FetchBytes(copied)(ctx, url, dst)
 		})
-		env := withEdits(newEnv(fsys, fetch), []int64{300, 2000, 100_000}[seed%3])
+		env := withEdits(jt.NewEnv(fsys, fetch), []int64{300, 2000, 100_000}[seed%3])
 		type side struct {
 			j           *journal.Journal
-			w           *writer
+			w           *jt.Writer
 			epoch       storage.Epoch
 			start, next storage.TxID
 			kind        byte
 		}
 		var sides []*side
 		for _, jid := range []string{"ns1", "ns2"} {
-			j, err := journaltest.OpenJournal(env, jid, editsDir+"/"+jid)
-			must(t, err)
+			j, err := jt.OpenJournal(env, jid, jt.EditsDir+"/"+jid)
+			jt.Must(t, err)
 			t.Cleanup(func() { _ = j.Close() })
-			must(t, j.Format(formatRequest()))
+			jt.Must(t, j.Format(jt.FormatRequest()))
 			sides = append(sides, &side{j: j, next: 1})
 		}
 		batch := func(s *side, first, last storage.TxID) []byte {
 			s.kind++
 			var all []byte
 			for tx := first; tx <= last; tx++ {
-				all = append(all, frameWith(tx, fmt.Sprintf("%d by epoch %d", s.kind, s.epoch))...)
+				all = append(all, jt.FrameWith(tx, fmt.Sprintf("%d by epoch %d", s.kind, s.epoch))...)
 			}
 			return all
 		}
@@ -401,12 +401,12 @@ func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 			switch dice := r.IntN(20); {
 			case s.w == nil || dice == 0: // a new writer recovers the open segment to a random end near the last acknowledged txid
 				s.epoch++
-				s.w = newWriter(t, s.j, s.epoch)
+				s.w = jt.NewWriter(t, s.j, s.epoch)
 				if s.start > 0 {
 					end := s.next - 1 + storage.TxID(r.IntN(3)) - 1
 					end = max(end, s.start)
 					// The node's file may hold unacknowledged edits, in which case it also downloads this copy.
-					copied = append(editlog.AppendHeader(nil, layout), batch(s, s.start, end)...)
+					copied = append(editlog.AppendHeader(nil, jt.Layout), batch(s, s.start, end)...)
 					state := journal.SegmentState{Start: s.start, End: end, InProgress: true}
 					if s.j.AcceptRecovery(t.Context(), s.w.Info(), state, "x") == nil && s.j.FinalizeLogSegment(s.w.Info(), s.start, end) == nil {
 						s.next = end + 1
@@ -418,9 +418,9 @@ func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 					s.w = nil
 					continue
 				}
-				must(t, s.j.StartLogSegment(s.w.Info(), s.next, layout))
+				jt.Must(t, s.j.StartLogSegment(s.w.Info(), s.next, jt.Layout))
 				s.start = s.next
-				must(t, s.j.Write(s.w.Info(), journal.Batch{Segment: s.start, First: s.next, Count: 1, Records: batch(s, s.next, s.next)}))
+				jt.Must(t, s.j.Write(s.w.Info(), journal.Batch{Segment: s.start, First: s.next, Count: 1, Records: batch(s, s.next, s.next)}))
 				s.next++
 			case dice < 4:
 				fails = []string{"writeat", "syncdata"}[dice-2]
@@ -443,7 +443,7 @@ func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 			}
 		}
 	}
-	if served < 1000/journaltest.Sampled {
+	if served < 1000/jt.Sampled {
 		t.Errorf("only %d reads were served, too few for a meaningful test", served)
 	}
 }
@@ -462,7 +462,7 @@ func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int
 	if last > s.Highest {
 		t.Fatalf("seed %d: served up to txid %d, beyond the highest txid %d", seed, last, s.Highest)
 	}
-	want := editlog.AppendHeader(nil, layout)
+	want := editlog.AppendHeader(nil, jt.Layout)
 	for _, seg := range s.Segments {
 		if seg.First > last || !seg.InProgress && seg.Last < since {
 			continue
@@ -471,12 +471,12 @@ func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int
 		if err != nil && strings.Contains(err.Error(), "cannot be trusted") {
 			return 0 // a later sync of it failed
 		}
-		must(t, err)
+		jt.Must(t, err)
 		data, err := io.ReadAll(io.NewSectionReader(file.File, editlog.HeaderLen, file.Visible-editlog.HeaderLen))
-		must(t, errors.Join(err, file.File.Close()))
+		jt.Must(t, errors.Join(err, file.File.Close()))
 		for tx := seg.First; len(data) > 0 && data[0] != editlog.OpInvalid && tx <= last; tx++ {
 			f, err := editlog.ParseFrame(data)
-			must(t, err)
+			jt.Must(t, err)
 			if tx >= since {
 				want = append(want, data[:f.Length]...)
 			}
@@ -493,13 +493,13 @@ func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int
 // segment stays stale across restarts, even though last-writer-epoch already holds the new epoch.
 func TestStaleSegmentAfterAnEmptyOne(t *testing.T) {
 	mem := memfs.NewMem()
-	j, _ := written(t, newEnv(mem, noFetch))
-	w := newWriter(t, j, 2)
-	must(t, j.StartLogSegment(w.Info(), 7, layout))
+	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
+	w := jt.NewWriter(t, j, 2)
+	jt.Must(t, j.StartLogSegment(w.Info(), 7, jt.Layout))
 	for range 2 {
-		mem = diskAfterKill(mem)
-		j = openJournal(t, newEnv(mem, noFetch))
-		must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
+		mem = jt.Everything(mem)
+		j = jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
+		jt.Must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
 		if m, err := j.EditLogManifest(7, true); err != nil || len(m.Logs) != 1 || !m.Logs[0].Stale {
 			t.Errorf("manifest = %#v, %v; want one stale segment", m, err)
 		}

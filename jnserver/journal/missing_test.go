@@ -9,7 +9,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -20,25 +20,25 @@ func TestDropMissingWorksInBatches(t *testing.T) {
 	const segments, most = 1200, 500
 	mem := memfs.NewMem()
 	file := func(i int) string {
-		return fmt.Sprintf("%s/current/%s", journalRoot, storage.FinalizedName(storage.TxID(i), storage.TxID(i)))
+		return fmt.Sprintf("%s/current/%s", jt.Root, storage.FinalizedName(storage.TxID(i), storage.TxID(i)))
 	}
-	j := openJournal(t, newEnv(mem, noFetch))
-	must(t, j.Format(formatRequest()))
-	must(t, j.Close())
+	j := jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
+	jt.Must(t, j.Format(jt.FormatRequest()))
+	jt.Must(t, j.Close())
 	for i := range segments {
-		writeTo(t, mem, file(i+1), segmentFile(storage.TxID(i+1), storage.TxID(i+1)))
+		jt.WriteFile(t, mem, file(i+1), jt.SegmentFile(storage.TxID(i+1), storage.TxID(i+1)))
 	}
-	w := &writer{Epoch: 1}
+	w := &jt.Writer{Epoch: 1}
 	listed, looked, longest, missing, failing := 0, 0, 0, 0, false
-	env := newEnv(memfs.Inject(mem, func(op memfs.Op) error {
+	env := jt.NewEnv(memfs.Inject(mem, func(op memfs.Op) error {
 		switch {
 		case j == nil: // it is being opened
 		case op.Kind == "readdir":
 			listed++
-			must(t, j.Heartbeat(w.Info())) // this would deadlock if DropMissing held the lock
+			jt.Must(t, j.Heartbeat(w.Info())) // this would deadlock if DropMissing held the lock
 		case failing && strings.HasSuffix(op.Path, "/VERSION"):
 			failing = false
-			return errDisk
+			return jt.ErrDisk
 		case op.Kind == "stat" && strings.HasSuffix(op.Path, "/in_use.lock"): // this happens each time the journal's lock is taken
 			looked = 0
 		case op.Kind == "stat" && strings.Contains(op.Path, "/edits_"):
@@ -46,24 +46,24 @@ func TestDropMissingWorksInBatches(t *testing.T) {
 			longest = max(longest, looked)
 		}
 		return nil
-	}), noFetch)
+	}), jt.NoFetch)
 	env.Events = func(_ string, e journal.Event) {
 		if e, ok := e.(journal.SegmentsVanished); ok {
 			missing += len(e.Segments)
 		}
 	}
 	j = nil
-	j = openJournal(t, env)
-	*w = *newWriter(t, j, 1)
+	j = jt.Open(t, env)
+	*w = *jt.NewWriter(t, j, 1)
 	for i := range segments {
-		must(t, mem.Rename(file(i+1), fmt.Sprint("/kept", i+1)))
+		jt.Must(t, mem.Rename(file(i+1), fmt.Sprint("/kept", i+1)))
 	}
 	failing = true
-	if err := j.DropMissing(); !errors.Is(err, errDisk) {
+	if err := j.DropMissing(); !errors.Is(err, jt.ErrDisk) {
 		t.Errorf("DropMissing = %v, want the first batch's disk error", err)
 	}
 	listed = 0
-	must(t, j.DropMissing())
+	jt.Must(t, j.DropMissing())
 	if left := j.Snapshot().Segments; len(left) != 0 || missing != segments {
 		t.Errorf("after removing all files, %d were reported missing and the journal still lists %v", missing, left)
 	}
@@ -76,14 +76,14 @@ func TestDropMissingWorksInBatches(t *testing.T) {
 // refuses to start the segment again. DropMissing itself fails if it cannot list the directory.
 func TestCallFindsAMissingFile(t *testing.T) {
 	f := failingOn("readdir", "/current")
-	env := newEnv(memfs.Inject(memfs.NewMem(), f.Hook), noFetch)
-	vanished := journaltest.RecordEvents[journal.SegmentsVanished](&env.Events)
-	j, w := written(t, env)
-	must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), env.FS.Remove(finalizedPath)))
+	env := jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch)
+	vanished := jt.RecordEvents[journal.SegmentsVanished](&env.Events)
+	j, w := jt.Written(t, env)
+	jt.Must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), env.FS.Remove(jt.FinalizedPath)))
 	f.Armed = true
 	wantCause(t, j.DropMissing(), syscall.EIO)
 	f.Armed = false
-	wantError(t, j.StartLogSegment(w.Info(), 4, layout), javaerr.IllegalState, "is gone but this node has acknowledged txid 8")
+	jt.WantError(t, j.StartLogSegment(w.Info(), 4, jt.Layout), javaerr.IllegalState, "is gone but this node has acknowledged txid 8")
 	if in := j.Snapshot().HighestIn; len(*vanished) != 1 || in != storage.InvalidTxID {
 		t.Errorf("vanished segments = %v, HighestIn = %d; want one event and no segment", *vanished, in)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -13,15 +14,15 @@ import (
 // TestPurgeAfterClose: no purged file is removed after Close, when another process may have the directory.
 func TestPurgeAfterClose(t *testing.T) {
 	mem := memfs.NewMem()
-	env := newEnv(mem, noFetch)
+	env := jt.NewEnv(mem, jt.NoFetch)
 	var remove func()
 	env.Background = func(task func()) { remove = task }
-	j, w := written(t, env)
-	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
-	must(t, j.Close())
-	again := openJournal(t, newEnv(mem, noFetch))
+	j, w := jt.Written(t, env)
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	jt.Must(t, j.Close())
+	again := jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
 	remove()
-	if segments := again.Snapshot().Segments; len(segments) != 2 || !exists(t, mem, journalRoot+"/current/"+storage.FinalizedName(1, 3)) {
+	if segments := again.Snapshot().Segments; len(segments) != 2 || !jt.Exists(t, mem, jt.Root+"/current/"+storage.FinalizedName(1, 3)) {
 		t.Errorf("the closed journal purged files of the next process, which lists %v", segments)
 	}
 }
@@ -29,14 +30,14 @@ func TestPurgeAfterClose(t *testing.T) {
 // TestPurgeForgetsDamageOnlyOfPurgedSegments: prepareRecovery of a truncated segment keeps failing until a purge removes that segment.
 func TestPurgeForgetsDamageOnlyOfPurgedSegments(t *testing.T) {
 	mem := memfs.NewMem()
-	j, _ := written(t, newEnv(mem, noFetch))
-	truncate(t, mem, inProgressPath, 8)
-	w := newWriter(t, j, 2)
-	must(t, j.PurgeLogsOlderThan(w.Info(), 1))
+	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
+	jt.Truncate(t, mem, jt.InProgressPath, 8)
+	w := jt.NewWriter(t, j, 2)
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 1))
 	_, err := j.PrepareRecovery(w.Info(), 4)
-	wantError(t, err, javaerr.IOException, "acknowledged txid 8")
-	must(t, j.StartLogSegment(w.Info(), 9, layout)) // the segment opened last is never purged
-	must(t, j.PurgeLogsOlderThan(w.Info(), 9))
+	jt.WantError(t, err, javaerr.IOException, "acknowledged txid 8")
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout)) // the segment opened last is never purged
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 9))
 	if bad := j.Snapshot().Bad; len(bad) != 0 {
 		t.Errorf("bad segments after the purge: %v", bad)
 	}
@@ -47,16 +48,16 @@ func TestPurgeForgetsDamageOnlyOfPurgedSegments(t *testing.T) {
 
 // TestPurgeOfAMissingSegment: prepareRecovery of a missing segment fails until a purge would have removed its file anyway.
 func TestPurgeOfAMissingSegment(t *testing.T) {
-	for file, keeps := range map[string]storage.TxID{inProgressPath: 4, finalizedPath: 8} {
+	for file, keeps := range map[string]storage.TxID{jt.InProgressPath: 4, jt.FinalizedPath: 8} {
 		mem := memfs.NewMem()
-		j, w := written(t, newEnv(mem, noFetch))
-		if file == finalizedPath {
+		j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
+		if file == jt.FinalizedPath {
 			finalizeSegment4(t, j, w)
 		}
-		must(t, errors.Join(mem.Remove(file), j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo))) // which lists the directory
-		must(t, j.PurgeLogsOlderThan(w.Info(), keeps))
-		wantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
-		must(t, errors.Join(j.PurgeLogsOlderThan(w.Info(), keeps+1), prepareError(j, w, 4)))
+		jt.Must(t, errors.Join(mem.Remove(file), j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo))) // which lists the directory
+		jt.Must(t, j.PurgeLogsOlderThan(w.Info(), keeps))
+		jt.WantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
+		jt.Must(t, errors.Join(j.PurgeLogsOlderThan(w.Info(), keeps+1), prepareError(j, w, 4)))
 	}
 }
 
@@ -64,14 +65,14 @@ func TestPurgeOfAMissingSegment(t *testing.T) {
 // reported once it is purged.
 func TestPurgeOfAnOldSegment(t *testing.T) {
 	f := failingOn("remove", storage.FinalizedName(1, 3))
-	j, w := written(t, newEnv(memfs.Inject(memfs.NewMem(), f.Hook), noFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch))
 	finalizeSegment4(t, j, w)
 	f.Armed = true
-	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
-	must(t, wantValue(len(j.Snapshot().Segments), 2, nil))
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	jt.Must(t, wantValue(len(j.Snapshot().Segments), 2, nil))
 	f.Armed = false
 	a := journal.AccessOf(j)
 	a.Hold(func() { a.MarkDamaged(1, "a wrong bit") })
-	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
-	must(t, wantValue(j.Snapshot().Bad, "[]", nil))
+	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	jt.Must(t, wantValue(j.Snapshot().Bad, "[]", nil))
 }

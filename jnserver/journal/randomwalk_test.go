@@ -12,7 +12,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -27,7 +27,7 @@ var (
 func TestRandomWalk(t *testing.T) {
 	seeds := []uint64{1, 2, 3}
 	steps := *walkSteps
-	if raceEnabled {
+	if jt.Race {
 		seeds, steps = seeds[:1], steps/8
 	}
 	if *walkSeed != 0 {
@@ -44,7 +44,7 @@ func TestRandomWalk(t *testing.T) {
 				}
 			}
 			for _, op := range walkOps {
-				if raceEnabled {
+				if jt.Race {
 					break // too few steps
 				}
 				if w.good[op.name] < 3 || op.fails && w.bad[op.name] < 3 {
@@ -69,24 +69,24 @@ type walk struct {
 
 func newWalk(t *testing.T, seed uint64) *walk {
 	mem := memfs.NewMem()
-	must(t, mem.MkdirAll(editsDir, 0o755))
-	w := &walk{t: t, r: rand.New(rand.NewPCG(seed, 1)), mem: diskAfterKill(mem), m: newWalkModel(),
+	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
+	w := &walk{t: t, r: rand.New(rand.NewPCG(seed, 1)), mem: jt.Everything(mem), m: newWalkModel(),
 		good: map[string]int{}, bad: map[string]int{}}
 	w.reopen()
-	must(t, w.j.Format(formatRequest()))
+	jt.Must(t, w.j.Format(jt.FormatRequest()))
 	return w
 }
 
 func (w *walk) reopen() {
-	fetch := fetchFunc(func(ctx context.Context, url string, dst io.Writer) (int64, error) {
+	fetch := jt.FetchFunc(func(ctx context.Context, url string, dst io.Writer) (int64, error) {
 		var first storage.TxID
 		if _, err := fmt.Sscan(url, &first); err != nil {
 			return 0, err
 		}
-		return fetchBytes(segmentFile(first, w.source))(ctx, url, dst)
+		return jt.FetchBytes(jt.SegmentFile(first, w.source))(ctx, url, dst)
 	})
-	j, err := journaltest.OpenJournal(newEnv(w.mem, fetch), "ns1", journalRoot)
-	must(w.t, err)
+	j, err := jt.OpenJournal(jt.NewEnv(w.mem, fetch), "ns1", jt.Root)
+	jt.Must(w.t, err)
 	w.j = j
 }
 
@@ -157,7 +157,7 @@ var walkOps = []struct {
 		e := w.m.promised + storage.Epoch(w.r.IntN(4)) - 1
 		w.note("newEpoch %d", e)
 		want := w.m.newEpoch(e)
-		first, ok, err := w.j.NewEpoch(fixtureInfo, e, "10.0.0.1")
+		first, ok, err := w.j.NewEpoch(jt.Info, e, "10.0.0.1")
 		if list := w.m.firsts(); err == nil && (ok != (len(list) > 0) || ok && first != list[len(list)-1]) {
 			w.t.Errorf("newEpoch = %d, %t; the model has segments %v", first, ok, list)
 		}
@@ -177,7 +177,7 @@ var walkOps = []struct {
 			b.First += storage.TxID(w.r.IntN(3)) - 1
 		}
 		w.note("write %d %d+%d", b.Segment, b.First, b.Count)
-		b.Records = frames(b.First, b.First+storage.TxID(b.Count)-1)
+		b.Records = jt.Frames(b.First, b.First+storage.TxID(b.Count)-1)
 		r, want := w.info()
 		if want == "" {
 			want = w.m.write(r.Epoch, b.Segment, b.First, b.Count)
@@ -198,7 +198,7 @@ var walkOps = []struct {
 		if want == "" {
 			want = w.m.start(r.Epoch, first, r.HasCommitted)
 		}
-		return want, w.j.StartLogSegment(r, first, layout)
+		return want, w.j.StartLogSegment(r, first, jt.Layout)
 	}},
 	{"finalize", 12, true, func(w *walk) (javaerr.Class, error) {
 		first := w.randomFirst()
@@ -258,14 +258,14 @@ var walkOps = []struct {
 	}},
 	{"restart", 3, false, func(w *walk) (javaerr.Class, error) {
 		w.note("restart")
-		must(w.t, w.j.Close())
+		jt.Must(w.t, w.j.Close())
 		w.reopen()
 		w.m.restart()
 		return "", nil
 	}},
 	{"kill", 2, false, func(w *walk) (javaerr.Class, error) {
 		w.note("kill")
-		w.mem = diskAfterKill(w.mem)
+		w.mem = jt.Everything(w.mem)
 		w.reopen()
 		w.m.restart()
 		return "", nil
@@ -289,7 +289,7 @@ func (w *walk) afterPowerCut() {
 	}
 	if open := w.m.segments[w.m.open]; w.m.open != 0 {
 		end := w.m.open - 1
-		if scan, err := readSegment(w.t, w.j, w.m.open); err == nil && scan.HasTxns() {
+		if scan, err := jt.ReadSegment(w.t, w.j, w.m.open); err == nil && scan.HasTxns() {
 			end = scan.End
 		}
 		if end > open.end || end < w.m.synced {
@@ -386,7 +386,7 @@ func (w *walk) check() {
 		}
 		return
 	}
-	must(w.t, err)
+	jt.Must(w.t, err)
 	w.checkManifest(manifest)
 }
 
@@ -401,7 +401,7 @@ func (w *walk) checkManifest(manifest journal.Manifest) {
 			w.t.Errorf("the manifest has %s, the model %+v", log, seg)
 		}
 		if log.InProgress {
-			if scan, err := readSegment(w.t, w.j, log.First); err != nil || scan.End != log.Last {
+			if scan, err := jt.ReadSegment(w.t, w.j, log.First); err != nil || scan.End != log.Last {
 				w.t.Errorf("the manifest has %s, the file ends at %d, %v", log, scan.End, err)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -23,7 +24,7 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 			)
 			look := func(when string) {
 				for _, first := range []storage.TxID{4, 20} {
-					scan, err := readSegment(t, j, first)
+					scan, err := jt.ReadSegment(t, j, first)
 					if err == nil && scan.HasTxns() && scan.End > answered {
 						t.Errorf("before %s a reader sees txid %d, but only %d is acknowledged", when, scan.End, answered)
 					}
@@ -44,16 +45,16 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 				}
 				return nil
 			})
-			env := newEnv(fs, noFetch)
+			env := jt.NewEnv(fs, jt.NoFetch)
 			env.SyncedWrites = synced
-			opened, w := written(t, env)
+			opened, w := jt.Written(t, env)
 			answered = 8
 			j = opened
 			write := func(last storage.TxID) {
 				t.Helper()
-				must(t, j.Write(w.Info(), writes(4, answered+1, last)))
+				jt.Must(t, j.Write(w.Info(), jt.Writes(4, answered+1, last)))
 				answered = last
-				if scan, err := readSegment(t, j, 4); err != nil || scan.End != last {
+				if scan, err := jt.ReadSegment(t, j, 4); err != nil || scan.End != last {
 					t.Errorf("txid %d is acknowledged, but a reader sees %d, %v", last, scan.End, err)
 				}
 			}
@@ -62,25 +63,25 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 			write(12) // lagging: not synced, and visible
 			write(13)
 			fail = "writeat"
-			if err := j.Write(w.Info(), writes(4, 14, 15)); err == nil {
+			if err := j.Write(w.Info(), jt.Writes(4, 14, 15)); err == nil {
 				t.Fatal("a failed write was acknowledged")
 			}
 			fail = ""
-			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
+			if scan, err := jt.ReadSegment(t, j, 4); err != nil || scan.End != 13 {
 				t.Errorf("after a failed write a reader sees %d, %v", scan.End, err)
 			}
-			w = newWriter(t, j, w.Epoch+1)
-			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
+			w = jt.NewWriter(t, j, w.Epoch+1)
+			if scan, err := jt.ReadSegment(t, j, 4); err != nil || scan.End != 13 {
 				t.Errorf("in the next epoch a reader sees %d, %v", scan.End, err)
 			}
-			must(t, j.FinalizeLogSegment(w.Info(), 4, 13))
+			jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 13))
 			// Readers of a segment that is started again get nothing of the new file.
-			must(t, j.StartLogSegment(w.Info(), 20, layout))
-			must(t, j.Write(w.Info(), writes(20, 20, 20)))
+			jt.Must(t, j.StartLogSegment(w.Info(), 20, jt.Layout))
+			jt.Must(t, j.Write(w.Info(), jt.Writes(20, 20, 20)))
 			answered = 20
-			must(t, j.StartLogSegment(w.Info(), 20, layout))
+			jt.Must(t, j.StartLogSegment(w.Info(), 20, jt.Layout))
 			answered = 13
-			must(t, j.Write(w.Info(), writes(20, 20, 20)))
+			jt.Must(t, j.Write(w.Info(), jt.Writes(20, 20, 20)))
 			answered = 20
 			if looked < 20 {
 				t.Errorf("only %d segments were read, too few for a meaningful test", looked)
@@ -91,10 +92,10 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 
 // TestClosedJournalReadsNoEpoch: an unreadable epoch is not read again after Close, when another process may have the directory.
 func TestClosedJournalReadsNoEpoch(t *testing.T) {
-	mem := diskAfterAccept(t)
-	writeTo(t, mem, currentDir+storage.PromisedName, []byte("bad"))
-	j := openJournal(t, newEnv(mem, noFetch))
-	must(t, j.Close())
+	mem := jt.DiskAfterAccept(t)
+	jt.WriteFile(t, mem, jt.CurrentDir+storage.PromisedName, []byte("bad"))
+	j := jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
+	jt.Must(t, j.Close())
 	_, err := j.LastPromisedEpoch()
 	wantCause(t, err, journal.ErrClosed)
 }

@@ -14,44 +14,44 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
-	ct "gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
 
-const renewedPath = ct.CurrentDir + "gojn.renewed"
+const renewedPath = jt.CurrentDir + "gojn.renewed"
 
 // slowStart is a journal that was restarted after coretest.Fill. Its startup rewrite blocks in a sync until finish is called.
 type slowStart struct {
 	*journal.Journal
 	journal.Repairs
 	mem    *memfs.Mem
-	w      *ct.Writer
-	gate   *ct.Gate
+	w      *jt.Writer
+	gate   *jt.Gate
 	needed atomic.Bool
 }
 
 func (s *slowStart) NeededToFinalize(context.Context, storage.TxID) bool { return s.needed.Load() }
 
 // withSlowStart runs test on a slowStart, with synctest's fake clock. If before is not nil, it runs just before the restart.
-func withSlowStart(t *testing.T, before func(*testing.T, *journal.Journal, *ct.Writer), test func(*testing.T, *slowStart)) {
+func withSlowStart(t *testing.T, before func(*testing.T, *journal.Journal, *jt.Writer), test func(*testing.T, *slowStart)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &slowStart{mem: memfs.NewMem(), gate: ct.NewGate()}
-		if s.Journal, s.w = written(t, newEnv(s.mem, noFetch)); before != nil {
+		s := &slowStart{mem: memfs.NewMem(), gate: jt.NewGate()}
+		if s.Journal, s.w = jt.Written(t, jt.NewEnv(s.mem, jt.NoFetch)); before != nil {
 			before(t, s.Journal, s.w)
 		}
-		must(t, s.Close())
-		env := newEnv(memfs.Inject(s.mem, func(op memfs.Op) error {
+		jt.Must(t, s.Close())
+		env := jt.NewEnv(memfs.Inject(s.mem, func(op memfs.Op) error {
 			if op.Kind == "sync" && op.Path == renewedPath {
 				s.gate.Pass()
 			}
 			return nil
-		}), noFetch)
+		}), jt.NoFetch)
 		env.Background, env.Within, env.Edits = func(task func()) { go task() }, context.WithTimeout, editscache.New(1<<20)
 		env.Add = func(journal.Access) journal.Extensions { return journal.Extensions{Repairs: s} }
 		s.gate.Armed.Store(true)
-		s.Journal = openJournal(t, env)
+		s.Journal = jt.Open(t, env)
 		<-s.gate.Arrived
 		test(t, s)
 	})
@@ -85,34 +85,34 @@ func (s *slowStart) checkManifest(inProgress bool, want string) error {
 	return wantValue(m.Logs, want, err)
 }
 
-func finalizeSegment4(t *testing.T, j *journal.Journal, w *ct.Writer) {
+func finalizeSegment4(t *testing.T, j *journal.Journal, w *jt.Writer) {
 	t.Helper()
-	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 }
 
 // TestBackgroundRewrite_WriterGoesOn: the rewrite of the last segment at startup does not block writing, reading or recovering the next
 // segment. Its temporary file is not named like a segment.
 func TestBackgroundRewrite_WriterGoesOn(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-		names := slices.DeleteFunc(ct.Names(t, s.mem, ct.Root+"/current"), func(name string) bool { return !strings.HasPrefix(name, "edits") })
-		must(t, wantValue(names, []string{storage.FinalizedName(1, 3), storage.InProgressName(4)}, nil))
-		must(t, s.checkManifest(false, "[[1,3]]"))
+		names := slices.DeleteFunc(jt.Names(t, s.mem, jt.Root+"/current"), func(name string) bool { return !strings.HasPrefix(name, "edits") })
+		jt.Must(t, wantValue(names, []string{storage.FinalizedName(1, 3), storage.InProgressName(4)}, nil))
+		jt.Must(t, s.checkManifest(false, "[[1,3]]"))
 		opened := startBlockedCall(t, func() error { journal.AwaitOpen(s.Snapshot()); return nil })
 		reader := startBlockedCall(t, func() error { return s.checkManifest(true, "[[1,3] [10,11]]") })
-		must(t, s.Heartbeat(s.w.Info()))
-		must(t, s.StartLogSegment(s.w.Info(), 10, ct.Layout))
-		must(t, <-opened)
-		must(t, s.Write(s.w.Info(), writes(10, 10, 11)))
-		must(t, <-reader)
-		w := ct.NewWriter(t, s, 2)
+		jt.Must(t, s.Heartbeat(s.w.Info()))
+		jt.Must(t, s.StartLogSegment(s.w.Info(), 10, jt.Layout))
+		jt.Must(t, <-opened)
+		jt.Must(t, s.Write(s.w.Info(), jt.Writes(10, 10, 11)))
+		jt.Must(t, <-reader)
+		w := jt.NewWriter(t, s, 2)
 		answer, err := s.PrepareRecovery(w.Info(), 10)
-		must(t, wantValue(answer.Segment, journal.SegmentState{Start: 10, End: 11, InProgress: true}, err))
+		jt.Must(t, wantValue(answer.Segment, journal.SegmentState{Start: 10, End: 11, InProgress: true}, err))
 		began := time.Now()
-		must(t, s.FinalizeLogSegment(w.Info(), 10, 11))
-		must(t, wantValue(time.Since(began), "0s", nil))
+		jt.Must(t, s.FinalizeLogSegment(w.Info(), 10, 11))
+		jt.Must(t, wantValue(time.Since(began), "0s", nil))
 		s.finish()
-		scan, err := ct.ReadSegment(t, s, 4)
-		must(t, wantValue([]storage.TxID{scan.End, s.Snapshot().Highest}, "[8 11]", err))
+		scan, err := jt.ReadSegment(t, s, 4)
+		jt.Must(t, wantValue([]storage.TxID{scan.End, s.Snapshot().Highest}, "[8 11]", err))
 	})
 }
 
@@ -131,7 +131,7 @@ func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 			return err
 		},
 		"getJournal": func(t *testing.T, s *slowStart) error {
-			scan, err := ct.ReadSegment(t, s, 4)
+			scan, err := jt.ReadSegment(t, s, 4)
 			return wantValue(scan.End, 8, err)
 		},
 		"the syncer": func(_ *testing.T, s *slowStart) error {
@@ -139,7 +139,7 @@ func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 			return err
 		},
 		"newEpoch": func(_ *testing.T, s *slowStart) error {
-			last, _, err := s.NewEpoch(ct.Info, 2, "")
+			last, _, err := s.NewEpoch(jt.Info, 2, "")
 			return wantValue(last, 4, err)
 		},
 		"prepareRecovery": func(_ *testing.T, s *slowStart) error {
@@ -154,23 +154,23 @@ func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 		"discardSegments": func(_ *testing.T, s *slowStart) error { return s.DiscardSegments(9) },
 		"doPreUpgrade":    func(_ *testing.T, s *slowStart) error { return s.DoPreUpgrade() },
 		"format": func(_ *testing.T, s *slowStart) error {
-			return s.Format(journal.FormatRequest{Info: ct.Info, Force: new(true)})
+			return s.Format(journal.FormatRequest{Info: jt.Info, Force: new(true)})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 				result := startBlockedCall(t, func() error { return call(t, s) })
 				s.finish()
-				must(t, <-result)
+				jt.Must(t, <-result)
 			})
 			withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 				result := startBlockedCall(t, func() error { return call(t, s) })
-				must(t, s.Close())
-				if err := <-result; !errors.Is(err, journal.ErrClosed) || ct.Exists(t, s.mem, renewedPath) {
-					t.Errorf("after Close: error %v, files %v", err, ct.Names(t, s.mem, ct.Root+"/current"))
+				jt.Must(t, s.Close())
+				if err := <-result; !errors.Is(err, journal.ErrClosed) || jt.Exists(t, s.mem, renewedPath) {
+					t.Errorf("after Close: error %v, files %v", err, jt.Names(t, s.mem, jt.Root+"/current"))
 				}
 				s.finish()
-				must(t, wantValue(s.Snapshot().Bad, "[]", nil))
+				jt.Must(t, wantValue(s.Snapshot().Bad, "[]", nil))
 			})
 		})
 	}
@@ -184,11 +184,11 @@ func TestBackgroundRewrite_IdleWriter(t *testing.T) {
 		result := startBlockedCall(t, func() error { return s.FinalizeLogSegment(s.w.Info(), 4, 8) })
 		reader := startBlockedCall(t, func() error { return s.AwaitChanges(t.Context()) })
 		s.needed.Store(false)
-		must(t, <-reader)
-		ct.WantError(t, <-result, javaerr.JournalOutOfSync, "still being verified")
-		must(t, s.StartLogSegment(s.w.Info(), 9, ct.Layout))
+		jt.Must(t, <-reader)
+		jt.WantError(t, <-result, javaerr.JournalOutOfSync, "still being verified")
+		jt.Must(t, s.StartLogSegment(s.w.Info(), 9, jt.Layout))
 		s.finish()
-		ct.WantPrepared(t, s, ct.NewWriter(t, s, 2), journal.SegmentState{Start: 4, End: 8, InProgress: true})
+		jt.WantPrepared(t, s, jt.NewWriter(t, s, 2), journal.SegmentState{Start: 4, End: 8, InProgress: true})
 	})
 }
 
@@ -196,16 +196,16 @@ func TestBackgroundRewrite_IdleWriter(t *testing.T) {
 // meantime needs no rewrite afterwards.
 func TestBackgroundRewrite_Finalized(t *testing.T) {
 	withSlowStart(t, finalizeSegment4, func(t *testing.T, s *slowStart) {
-		must(t, s.checkManifest(true, "[[1,3] [4,8]]"))
-		must(t, wantValue(s.Snapshot().Highest, 8, nil))
+		jt.Must(t, s.checkManifest(true, "[[1,3] [4,8]]"))
+		jt.Must(t, wantValue(s.Snapshot().Highest, 8, nil))
 		finalizeSegment4(t, s.Journal, s.w)
-		must(t, s.StartLogSegment(s.w.Info(), 9, ct.Layout))
-		must(t, s.Write(s.w.Info(), writes(9, 9, 9)))
-		must(t, s.FinalizeLogSegment(s.w.Info(), 9, 9))
+		jt.Must(t, s.StartLogSegment(s.w.Info(), 9, jt.Layout))
+		jt.Must(t, s.Write(s.w.Info(), jt.Writes(9, 9, 9)))
+		jt.Must(t, s.FinalizeLogSegment(s.w.Info(), 9, 9))
 		s.finish()
 		s.gate.Arrived = make(chan struct{})
 		s.gate.Armed.Store(true)
-		if ct.NewWriter(t, s, 2); !s.gate.Armed.Load() {
+		if jt.NewWriter(t, s, 2); !s.gate.Armed.Load() {
 			t.Error("the segment that this process has written was written again")
 		}
 	})
@@ -216,53 +216,53 @@ func TestBackgroundRewrite_Finalized(t *testing.T) {
 func TestBackgroundRewrite_AfterDiscard(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		s.finish()
-		s.gate = ct.NewGate()
+		s.gate = jt.NewGate()
 		s.gate.Armed.Store(true)
-		must(t, s.DiscardSegments(4))
+		jt.Must(t, s.DiscardSegments(4))
 		<-s.gate.Arrived
-		must(t, wantValue(s.Snapshot().Highest, 3, nil))
+		jt.Must(t, wantValue(s.Snapshot().Highest, 3, nil))
 		s.finish()
 	})
 }
 
 func TestBackgroundRewrite_EmptySegmentIsStartedAgain(t *testing.T) {
-	withSlowStart(t, func(t *testing.T, j *journal.Journal, w *ct.Writer) {
+	withSlowStart(t, func(t *testing.T, j *journal.Journal, w *jt.Writer) {
 		finalizeSegment4(t, j, w)
-		must(t, j.StartLogSegment(w.Info(), 9, ct.Layout))
+		jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
 	}, func(t *testing.T, s *slowStart) {
-		result := startBlockedCall(t, func() error { return s.StartLogSegment(s.w.Info(), 9, ct.Layout) })
+		result := startBlockedCall(t, func() error { return s.StartLogSegment(s.w.Info(), 9, jt.Layout) })
 		s.finish()
-		must(t, <-result)
-		must(t, wantValue(s.Snapshot().Highest, 8, nil))
+		jt.Must(t, <-result)
+		jt.Must(t, wantValue(s.Snapshot().Highest, 8, nil))
 	})
 }
 
 // A later writer that calls during the rewrite makes the segment stale, as one that calls afterwards does.
 func TestBackgroundRewrite_LaterWriter(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-		must(t, s.Heartbeat((&ct.Writer{Epoch: 2, Committed: 8}).Info()))
+		jt.Must(t, s.Heartbeat((&jt.Writer{Epoch: 2, Committed: 8}).Info()))
 		s.finish()
 		m, err := s.EditLogManifest(4, true)
-		must(t, err)
-		must(t, wantValue(m.Logs[0].Stale, true, nil))
+		jt.Must(t, err)
+		jt.Must(t, wantValue(m.Logs[0].Stale, true, nil))
 	})
 }
 
 // TestBackgroundRewrite_FileChanges: the rewritten copy replaces the segment's file only if that file has not changed in the meantime.
 func TestBackgroundRewrite_FileChanges(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-		ct.WriteFile(t, s.mem, ct.InProgressPath, ct.SegmentFile(4, 12))
+		jt.WriteFile(t, s.mem, jt.InProgressPath, jt.SegmentFile(4, 12))
 		s.finish()
-		ct.WantBad(t, s, ct.InProgressPath, journal.Unverified)
-		ct.WantPrepared(t, s, ct.NewWriter(t, s, 2), journal.SegmentState{Start: 4, End: 12, InProgress: true})
+		jt.WantBad(t, s, jt.InProgressPath, journal.Unverified)
+		jt.WantPrepared(t, s, jt.NewWriter(t, s, 2), journal.SegmentState{Start: 4, End: 12, InProgress: true})
 	})
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-		must(t, s.StartLogSegment(s.w.Info(), 10, ct.Layout))
-		must(t, s.PurgeLogsOlderThan(s.w.Info(), 2))
+		jt.Must(t, s.StartLogSegment(s.w.Info(), 10, jt.Layout))
+		jt.Must(t, s.PurgeLogsOlderThan(s.w.Info(), 2))
 		s.finish()
-		must(t, wantValue(s.Snapshot().Highest, 3, nil))
-		if ct.Exists(t, s.mem, ct.InProgressPath) || ct.Exists(t, s.mem, renewedPath) || len(s.Snapshot().Bad) > 0 {
-			t.Errorf("after a purge: files %v, bad segments %v", ct.Names(t, s.mem, ct.Root+"/current"), s.Snapshot().Bad)
+		jt.Must(t, wantValue(s.Snapshot().Highest, 3, nil))
+		if jt.Exists(t, s.mem, jt.InProgressPath) || jt.Exists(t, s.mem, renewedPath) || len(s.Snapshot().Bad) > 0 {
+			t.Errorf("after a purge: files %v, bad segments %v", jt.Names(t, s.mem, jt.Root+"/current"), s.Snapshot().Bad)
 		}
 	})
 }
@@ -272,16 +272,16 @@ func TestBackgroundRewrite_FileChanges(t *testing.T) {
 func TestBackgroundRewrite_SecondRewrite(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		for _, first := range []storage.TxID{10, 11} {
-			must(t, s.StartLogSegment(s.w.Info(), first, ct.Layout))
-			must(t, s.Write(s.w.Info(), writes(first, first, first)))
-			must(t, s.FinalizeLogSegment(s.w.Info(), first, first))
+			jt.Must(t, s.StartLogSegment(s.w.Info(), first, jt.Layout))
+			jt.Must(t, s.Write(s.w.Info(), jt.Writes(first, first, first)))
+			jt.Must(t, s.FinalizeLogSegment(s.w.Info(), first, first))
 		}
 		_, err := s.PrepareRecovery(s.w.Info(), 10)
-		must(t, err)
+		jt.Must(t, err)
 		s.finish()
 		for first, last := range map[storage.TxID]storage.TxID{4: 8, 10: 10} {
-			scan, err := ct.ReadSegment(t, s, first)
-			must(t, wantValue(scan.End, last, err))
+			scan, err := jt.ReadSegment(t, s, first)
+			jt.Must(t, wantValue(scan.End, last, err))
 		}
 	})
 }
@@ -290,23 +290,23 @@ func TestBackgroundRewrite_SecondRewrite(t *testing.T) {
 // next writer's segment instead.
 func TestBackgroundRewrite_DroppedTail(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-		w := &ct.Writer{Epoch: 2}
-		must(t, s.StartLogSegment(w.Info(), 7, ct.Layout))
-		must(t, s.Write(w.Info(), writes(7, 7, 7)))
+		w := &jt.Writer{Epoch: 2}
+		jt.Must(t, s.StartLogSegment(w.Info(), 7, jt.Layout))
+		jt.Must(t, s.Write(w.Info(), jt.Writes(7, 7, 7)))
 		s.finish()
-		must(t, s.checkManifest(true, "[[1,3] [7,7]]"))
+		jt.Must(t, s.checkManifest(true, "[[1,3] [7,7]]"))
 	})
 }
 
 // TestBackgroundRewrite_NotOfOwnSegments: a segment that this process wrote needs no rewrite when a discard makes it the last segment.
 func TestBackgroundRewrite_NotOfOwnSegments(t *testing.T) {
-	j := openJournal(t, newEnv(memfs.NewMem(), noFetch))
-	must(t, j.Format(ct.FormatRequest()))
-	w := ct.NewWriter(t, j, 1)
+	j := jt.Open(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	jt.Must(t, j.Format(jt.FormatRequest()))
+	w := jt.NewWriter(t, j, 1)
 	for first := range storage.TxID(2) {
-		must(t, j.StartLogSegment(w.Info(), first, ct.Layout))
-		must(t, j.Write(w.Info(), writes(first, first, first)))
+		jt.Must(t, j.StartLogSegment(w.Info(), first, jt.Layout))
+		jt.Must(t, j.Write(w.Info(), jt.Writes(first, first, first)))
 	}
-	must(t, j.DiscardSegments(1))
-	must(t, wantValue(j.Snapshot().HighestIn, 0, nil))
+	jt.Must(t, j.DiscardSegments(1))
+	jt.Must(t, wantValue(j.Snapshot().HighestIn, 0, nil))
 }

@@ -3,6 +3,7 @@ package journal_test
 import (
 	"testing"
 
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
 )
 
@@ -18,20 +19,20 @@ func TestRunning(t *testing.T) {
 		}
 		return nil
 	})
-	j, w := written(t, newEnv(fsys, noFetch))
+	j, w := jt.Written(t, jt.NewEnv(fsys, jt.NoFetch))
 	if op, n := j.Running(); op != "" || n != 0 {
 		t.Errorf("Running = %s, %d while no call is running", op, n)
 	}
 	hanging = true
 	done := make(chan error, 1)
-	go func() { done <- j.Write(w.Info(), writes(4, 9, 9)) }()
+	go func() { done <- j.Write(w.Info(), jt.Writes(4, 9, 9)) }()
 	<-hangs
 	op, first := j.Running()
 	if _, again := j.Running(); op != "journal" || first == 0 || again != first {
 		t.Errorf("while a sync hangs, Running = %q, %d and then %d; want the same journal call", op, first, again)
 	}
 	close(healed)
-	must(t, <-done)
+	jt.Must(t, <-done)
 	if op, n := j.Running(); op != "" || n != 0 {
 		t.Errorf("Running = %s, %d after the call returned", op, n)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -15,30 +15,30 @@ import (
 type upgradeStep struct {
 	name    string
 	ends    storage.TxID // the last txid of the upgraded journal; the old journal ends at 8
-	prepare func(t *testing.T, j *journal.Journal, w *writer)
+	prepare func(t *testing.T, j *journal.Journal, w *jt.Writer)
 	call    func(j *journal.Journal) error
 	// repeat makes the calls that a NameNode makes when the operator retries the command.
 	repeat func(t *testing.T, j *journal.Journal, isUpgraded bool)
 }
 
-var oldCTime = fixtureInfo.CTime
+var oldCTime = jt.Info.CTime
 
 // upgradeAndWrite upgrades the journal and writes txids 9 to 12, which a rollback discards.
-func upgradeAndWrite(t *testing.T, j *journal.Journal, w *writer) {
+func upgradeAndWrite(t *testing.T, j *journal.Journal, w *jt.Writer) {
 	t.Helper()
-	must(t, j.DoPreUpgrade())
-	must(t, j.DoUpgrade(upgradedInfo))
-	must(t, j.StartLogSegment(w.Info(), 9, layout))
-	must(t, j.Write(w.Info(), writes(9, 9, 12)))
-	must(t, j.FinalizeLogSegment(w.Info(), 9, 12))
+	jt.Must(t, j.DoPreUpgrade())
+	jt.Must(t, j.DoUpgrade(jt.UpgradedInfo))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(9, 9, 12)))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 9, 12))
 }
 
 func rollBack(t *testing.T, j *journal.Journal) {
 	t.Helper()
-	if can, err := j.CanRollBack(layout); !can || err != nil {
+	if can, err := j.CanRollBack(jt.Layout); !can || err != nil {
 		t.Fatalf("canRollBack: %v, %v", can, err)
 	}
-	must(t, j.DoRollback())
+	jt.Must(t, j.DoRollback())
 }
 
 // upgradeAgain retries "namenode -upgrade". A node that is already upgraded must be rolled back first.
@@ -47,23 +47,23 @@ func upgradeAgain(t *testing.T, j *journal.Journal, isUpgraded bool) {
 	if isUpgraded {
 		rollBack(t, j)
 	}
-	newWriter(t, j, 2)
-	must(t, j.DoPreUpgrade())
-	must(t, j.DoUpgrade(upgradedInfo))
+	jt.NewWriter(t, j, 2)
+	jt.Must(t, j.DoPreUpgrade())
+	jt.Must(t, j.DoUpgrade(jt.UpgradedInfo))
 }
 
 var upgradeSteps = []upgradeStep{
 	{
-		name: "doPreUpgrade", ends: 8, prepare: func(*testing.T, *journal.Journal, *writer) {},
+		name: "doPreUpgrade", ends: 8, prepare: func(*testing.T, *journal.Journal, *jt.Writer) {},
 		call: (*journal.Journal).DoPreUpgrade, repeat: upgradeAgain,
 	},
 	{
-		name: "doUpgrade", ends: 8, prepare: func(t *testing.T, j *journal.Journal, _ *writer) { must(t, j.DoPreUpgrade()) },
-		call: func(j *journal.Journal) error { return j.DoUpgrade(upgradedInfo) }, repeat: upgradeAgain,
+		name: "doUpgrade", ends: 8, prepare: func(t *testing.T, j *journal.Journal, _ *jt.Writer) { jt.Must(t, j.DoPreUpgrade()) },
+		call: func(j *journal.Journal) error { return j.DoUpgrade(jt.UpgradedInfo) }, repeat: upgradeAgain,
 	},
 	{
 		name: "canRollBack", ends: 12, prepare: upgradeAndWrite,
-		call:   func(j *journal.Journal) error { _, err := j.CanRollBack(layout); return err },
+		call:   func(j *journal.Journal) error { _, err := j.CanRollBack(jt.Layout); return err },
 		repeat: func(t *testing.T, j *journal.Journal, _ bool) { rollBack(t, j) },
 	},
 	{
@@ -72,14 +72,14 @@ var upgradeSteps = []upgradeStep{
 			if isUpgraded {
 				rollBack(t, j)
 			}
-			must(t, j.DoRollback()) // repeating a completed rollback succeeds
+			jt.Must(t, j.DoRollback()) // repeating a completed rollback succeeds
 		},
 	},
 	{
 		name: "doFinalize", ends: 12, prepare: upgradeAndWrite, call: (*journal.Journal).DoFinalize,
 		repeat: func(t *testing.T, j *journal.Journal, _ bool) {
-			must(t, j.DoFinalize())
-			if can, err := j.CanRollBack(layout); can || err != nil {
+			jt.Must(t, j.DoFinalize())
+			if can, err := j.CanRollBack(jt.Layout); can || err != nil {
 				t.Fatalf("canRollBack: %v, %v", can, err)
 			}
 		},
@@ -94,18 +94,18 @@ func TestKilledInAnUpgrade(t *testing.T) {
 			mem := memfs.NewMem()
 			armed := false
 			var left []*memfs.Mem
-			snapshot := func() { left = append(left, diskAfterKill(mem), mem.CrashClone(nil)) }
+			snapshot := func() { left = append(left, jt.Everything(mem), mem.CrashClone(nil)) }
 			fsys := memfs.Inject(mem, func(memfs.Op) error {
 				if armed {
 					snapshot()
 				}
 				return nil
 			})
-			j, w := written(t, newEnv(fsys, noFetch))
-			must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+			j, w := jt.Written(t, jt.NewEnv(fsys, jt.NoFetch))
+			jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 			step.prepare(t, j, w)
 			armed = true
-			must(t, step.call(j))
+			jt.Must(t, step.call(j))
 			armed = false
 			snapshot()
 			for i, disk := range left {
@@ -121,14 +121,14 @@ func TestKilledInAnUpgrade(t *testing.T) {
 
 // checkAfterRestart opens the journal on disk, checks its state, retries the command, and checks that a writer can continue.
 func (s *upgradeStep) checkAfterRestart(t *testing.T, disk *memfs.Mem) {
-	j := openJournal(t, newEnv(disk, noFetch))
+	j := jt.Open(t, jt.NewEnv(disk, jt.NoFetch))
 	now := j.Snapshot()
 	if !now.Formatted() || now.Promised != 1 || now.Writer != 1 {
 		t.Fatalf("%v, promised %d, writer %d", now.State, now.Promised, now.Writer)
 	}
 	ctime, err := j.CTime()
-	must(t, err)
-	isUpgraded := ctime == upgradedInfo.CTime
+	jt.Must(t, err)
+	isUpgraded := ctime == jt.UpgradedInfo.CTime
 	if !isUpgraded && ctime != oldCTime || ctime != now.Info.CTime {
 		t.Fatalf("cTime %d, in memory %d", ctime, now.Info.CTime)
 	}
@@ -141,24 +141,24 @@ func (s *upgradeStep) checkAfterRestart(t *testing.T, disk *memfs.Mem) {
 	}
 	s.repeat(t, j, isUpgraded)
 
-	w := newWriter(t, j, 9)
+	w := jt.NewWriter(t, j, 9)
 	next := j.Snapshot().Highest + 1
-	must(t, j.StartLogSegment(w.Info(), next, layout))
-	must(t, j.Write(w.Info(), writes(next, next, next+2)))
-	must(t, j.FinalizeLogSegment(w.Info(), next, next+2))
-	must(t, j.Close())
-	if s := openJournal(t, newEnv(disk.CrashClone(nil), noFetch)).Snapshot(); !s.Formatted() || s.Highest != next+2 || s.Promised != 9 {
+	jt.Must(t, j.StartLogSegment(w.Info(), next, jt.Layout))
+	jt.Must(t, j.Write(w.Info(), jt.Writes(next, next, next+2)))
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), next, next+2))
+	jt.Must(t, j.Close())
+	if s := jt.Open(t, jt.NewEnv(disk.CrashClone(nil), jt.NoFetch)).Snapshot(); !s.Formatted() || s.Highest != next+2 || s.Promised != 9 {
 		t.Errorf("after one more power cut: %v, ends at txid %d, promised %d", s.State, s.Highest, s.Promised)
 	}
 }
 
 // TestRemovedDirectoryIsReported: finalizing an upgrade emits an event for the removal of the pre-upgrade directory.
 func TestRemovedDirectoryIsReported(t *testing.T) {
-	env := newEnv(memfs.NewMem(), noFetch)
-	altered := journaltest.RecordEvents[journal.FileAltered](&env.Events)
-	j, _ := written(t, env)
-	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo), j.DoFinalize()))
-	if last := (*altered)[len(*altered)-1]; last.Path != journalRoot+"/finalized.tmp" || last.What != "removed" {
+	env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+	altered := jt.RecordEvents[journal.FileAltered](&env.Events)
+	j, _ := jt.Written(t, env)
+	jt.Must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo), j.DoFinalize()))
+	if last := (*altered)[len(*altered)-1]; last.Path != jt.Root+"/finalized.tmp" || last.What != "removed" {
 		t.Errorf("%+v", last)
 	}
 }
@@ -167,21 +167,21 @@ func TestRemovedDirectoryIsReported(t *testing.T) {
 // restart would otherwise undo the change. Exactly one event reports this.
 func TestWriterAbandonsAnUpgrade(t *testing.T) {
 	var j *journal.Journal
-	var w *writer
+	var w *jt.Writer
 	for reason, call := range map[string]func() error{
 		"a NameNode is taking over with epoch 2":            func() error { return j.Heartbeat(journal.RequestInfo{Epoch: 2}) },
-		"the NameNode is starting segment 9":                func() error { return j.StartLogSegment(w.Info(), 9, layout) },
+		"the NameNode is starting segment 9":                func() error { return j.StartLogSegment(w.Info(), 9, jt.Layout) },
 		"the NameNode is finalizing segment 4":              func() error { return j.FinalizeLogSegment(w.Info(), 4, 8) },
 		"recovery of segment 1":                             func() error { return prepareError(j, w, 1) },
 		"recovery of segment 4":                             func() error { return accept(t, j, w, 4, 8) },
 		"a NameNode is discarding the segments from txid 4": func() error { return j.DiscardSegments(4) },
 	} {
-		env := newEnv(memfs.NewMem(), noFetch)
-		abandoned := journaltest.RecordEvents[journal.UpgradeAbandoned](&env.Events)
-		j, w = written(t, env)
-		must(t, errors.Join(j.DoPreUpgrade(), call()))
+		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		abandoned := jt.RecordEvents[journal.UpgradeAbandoned](&env.Events)
+		j, w = jt.Written(t, env)
+		jt.Must(t, errors.Join(j.DoPreUpgrade(), call()))
 		wantEvents(t, abandoned, journal.UpgradeAbandoned{Reason: reason})
-		if exists(t, env.FS, journalRoot+"/previous.tmp") {
+		if jt.Exists(t, env.FS, jt.Root+"/previous.tmp") {
 			t.Errorf("%s: the upgrade was not abandoned", reason)
 		}
 	}
@@ -190,24 +190,24 @@ func TestWriterAbandonsAnUpgrade(t *testing.T) {
 // TestUpgradeReloadsPromisedEpoch: after an upgrade the journal reports the promised epoch that it copied to the new directory, even if
 // that epoch was unreadable at startup.
 func TestUpgradeReloadsPromisedEpoch(t *testing.T) {
-	mem := diskAfterAccept(t)
-	writeTo(t, mem, currentDir+storage.PromisedName, []byte("bad"))
-	j := openJournal(t, newEnv(mem, noFetch))
-	writeTo(t, mem, currentDir+storage.PromisedName, []byte("12\n"))
-	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo)))
-	must(t, wantValue(j.Snapshot().Promised, 12, j.Snapshot().EpochErr))
+	mem := jt.DiskAfterAccept(t)
+	jt.WriteFile(t, mem, jt.CurrentDir+storage.PromisedName, []byte("bad"))
+	j := jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
+	jt.WriteFile(t, mem, jt.CurrentDir+storage.PromisedName, []byte("12\n"))
+	jt.Must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo)))
+	jt.Must(t, wantValue(j.Snapshot().Promised, 12, j.Snapshot().EpochErr))
 }
 
 // TestUpgradeOfARestoredDirectory: if a directory was empty at startup and is restored before doUpgrade, the journal knows its highest txid
 // after the upgrade.
 func TestUpgradeOfARestoredDirectory(t *testing.T) {
 	mem := memfs.NewMem()
-	j, _ := written(t, newEnv(mem, noFetch))
-	must(t, errors.Join(j.DoPreUpgrade(), j.Close(), mem.Rename(journalRoot, "/kept"), mem.Mkdir(journalRoot, 0o755)))
-	j = openJournal(t, newEnv(mem, noFetch))
+	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
+	jt.Must(t, errors.Join(j.DoPreUpgrade(), j.Close(), mem.Rename(jt.Root, "/kept"), mem.Mkdir(jt.Root, 0o755)))
+	j = jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
 	for _, dir := range []string{"/current", "/previous.tmp"} {
-		must(t, mem.Rename("/kept"+dir, journalRoot+dir))
+		jt.Must(t, mem.Rename("/kept"+dir, jt.Root+dir))
 	}
-	must(t, j.DoUpgrade(upgradedInfo))
-	must(t, wantValue(j.Snapshot().Highest, 8, nil))
+	jt.Must(t, j.DoUpgrade(jt.UpgradedInfo))
+	jt.Must(t, wantValue(j.Snapshot().Highest, 8, nil))
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/editlog"
 )
 
@@ -68,7 +68,7 @@ func offset(index int) int {
 
 // frame returns the bytes of t, including its corruption, at the given index of a segment.
 func (t txn) frame(segment txid, index int) []byte {
-	frame := jnservertest.FrameWith((segment + txid(index)).id(), strings.Repeat(string(rune('a'+t.writer%16)), bodyLen[index]))
+	frame := jt.FrameWith((segment + txid(index)).id(), strings.Repeat(string(rune('a'+t.writer%16)), bodyLen[index]))
 	switch t.damage {
 	case wrongBit:
 		frame[12] ^= 0x40

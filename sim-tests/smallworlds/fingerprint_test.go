@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )
@@ -95,8 +95,8 @@ func (p *stateEncoder) disk(mem *memfs.Mem, dir string) {
 }
 
 func (p *stateEncoder) node(n *node) {
-	p.disk(n.mem, jnservertest.Root)
-	p.disk(n.mem.CrashClone(nil), jnservertest.Root)
+	p.disk(n.mem, jt.Root)
+	p.disk(n.mem.CrashClone(nil), jt.Root)
 	p.seen = map[pointer]int{}
 	j := reflect.ValueOf(n.journal)
 	p.value(j)

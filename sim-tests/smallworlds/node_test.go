@@ -19,6 +19,7 @@ import (
 	fetching "gojn/jnserver/extension/fetch"
 	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -27,7 +28,7 @@ import (
 
 const (
 	jid        = "ns1"
-	currentDir = jnservertest.Root + "/current/"
+	currentDir = jt.Root + "/current/"
 )
 
 // A txid is a storage.TxID narrowed to one byte to keep states small.
@@ -150,7 +151,7 @@ type node struct {
 	settings
 	mem     *memfs.Mem
 	journal *jnserver.Journal
-	clock   *jnservertest.Clock
+	clock   *jt.Clock
 	// failsToSync makes data syncs fail and lose the unsynced data, although reads still return that data.
 	failsToSync bool
 	// calls is the stack of calls that are waiting for replies. Only the top call can be resumed.
@@ -174,11 +175,11 @@ type call struct {
 // its VERSION file restored.
 func blankDisk(wiped bool) *memfs.Mem {
 	n := boot(settings{}, memfs.NewMem())
-	must(n.journal.Format(jnservertest.FormatRequest()))
+	must(n.journal.Format(jt.FormatRequest()))
 	if wiped {
 		must(n.mem.Remove(currentDir + "last-promised-epoch"))
 	}
-	return jnservertest.Everything(n.mem)
+	return jt.Everything(n.mem)
 }
 
 // boot starts a node on a copy of a disk.
@@ -189,14 +190,14 @@ func boot(s settings, disk *memfs.Mem) *node {
 			return &memfs.Lost{Err: syscall.EIO}
 		}
 		return nil
-	}), jnservertest.FetchFunc(n.fetch))
+	}), jt.FetchFunc(n.fetch))
 	env.Holders, env.Peers, env.Padding, env.WatchFiles = n, n, 1, s.watch
-	n.clock = env.Clock.(*jnservertest.Clock)
+	n.clock = env.Clock.(*jt.Clock)
 	if n.mem.SetClock(env.Clock.Now); s.cache {
 		env.Edits = editscache.New(1 << 14)
 	}
 	var err error
-	n.journal, err = jnserver.OpenJournal(env, jid, jnservertest.Root)
+	n.journal, err = jnserver.OpenJournal(env, jid, jt.Root)
 	must(err)
 	return n
 }
@@ -243,7 +244,7 @@ func (n *node) run(in input) (out outcome) {
 	switch in.kind {
 	case newEpoch:
 		var has bool
-		if segment, has, err = j.NewEpoch(jnservertest.Info, r.Epoch, ""); has {
+		if segment, has, err = j.NewEpoch(jt.Info, r.Epoch, ""); has {
 			out.segment = txid(segment)
 		}
 	case prepare:
@@ -260,7 +261,7 @@ func (n *node) run(in input) (out outcome) {
 	case finalize:
 		err = j.FinalizeLogSegment(r, segment, in.to.id())
 	case start:
-		err = j.StartLogSegment(r, segment, jnservertest.Layout)
+		err = j.StartLogSegment(r, segment, jt.Layout)
 	case firstBatch, secondBatch:
 		b := journal.Batch{Segment: segment, First: in.from.id(), Count: int64(in.to - in.from + 1)}
 		for i := int(in.from - in.segment); i <= int(in.to-in.segment); i++ {
@@ -322,7 +323,7 @@ func (n *node) corrupt(in input) {
 // addFile simulates an operator who copies in the last segment file of a dead NameNode. The file is finalized but lacks
 // the last batch. A running node then scans its directory.
 func (n *node) addFile(in input) {
-	data := editlog.AppendHeader(nil, jnservertest.Layout)
+	data := editlog.AppendHeader(nil, jt.Layout)
 	for i := range int(in.to) {
 		data = append(data, written(formerEpoch, i).frame(1, i)...)
 	}
@@ -353,7 +354,7 @@ func (n *node) files(mem *memfs.Mem) (files []file, ok bool) {
 		if !is || !slices.Contains(n.journal.Snapshot().Segments, s) {
 			continue
 		}
-		record, _, _ := storage.ViewOf(mem, jnservertest.Root).ReadAccepted(s.First) // zero until the accepted copy is renamed
+		record, _, _ := storage.ViewOf(mem, jt.Root).ReadAccepted(s.First) // zero until the accepted copy is renamed
 		f := file{name: s.Name, first: txid(s.First), acceptedIn: uint8(record.AcceptedIn), acceptedEnd: txid(record.End)}
 		if !s.InProgress {
 			f.last = txid(s.Last)

@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"gojn/internal/testing/nodetest"
-	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 )
 
 type files = map[string][]byte
 
-var segment = jnservertest.SegmentFile // builds a segment with an 8-byte header and 21-byte transactions
+var segment = jt.SegmentFile // builds a segment with an 8-byte header and 21-byte transactions
 
 func noProgress(int, int) {}
 
@@ -78,7 +78,7 @@ func TestCursor(t *testing.T) {
 		{"out of a gap", gap, span(4, 5), "5 bad:3-4"},
 		{"after a gap", gap, span(5, 9), "56"},
 		{"purged range", files{"edits_5-6": segment(5, 6)}, span(1, 5), "5 note"},
-		{"jump", files{"edits_1-4": slices.Concat(segment(1, 1), jnservertest.Frames(4, 4))}, All, "14 bad@29:2-3"},
+		{"jump", files{"edits_1-4": slices.Concat(segment(1, 1), jt.Frames(4, 4))}, All, "14 bad@29:2-3"},
 		{"late start", files{"edits_1-3": segment(2, 3)}, All, "23 bad@8:1-1"},
 		{"short", files{"edits_1-3": segment(1, 2), "edits_4-4": segment(4, 4)}, All, "124 bad@50:3-3"},
 		{"long", files{"edits_1-2": segment(1, 3)}, All, "123 bad@71"},

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 )
 
 func TestDiff(t *testing.T) {
@@ -13,7 +13,7 @@ func TestDiff(t *testing.T) {
 	for want, b := range map[string]files{
 		"true, 1-4 same": {"edits_1-2": append(segment(1, 2), 0xFF, 0xFF), "edits_inprogress_3": segment(3, 4)},
 		"false, 1-2 only in A, 3-4 same, 5-6 only in B": {"edits_3-6": segment(3, 6)},
-		"false, 1-3 same, 4-4 different":                {"edits_1-4": slices.Concat(segment(1, 3), jnservertest.FrameWith(4, "else"))},
+		"false, 1-3 same, 4-4 different":                {"edits_1-4": slices.Concat(segment(1, 3), jt.FrameWith(4, "else"))},
 		"false, 1-4 different":                          {"edits_1-4": flipByte(segment(1, 4), 2)}, // another layout
 	} {
 		r, err := Diff(t.Context(), a, logOf(t, b), All, noProgress)

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	jt "gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/jnserver/quorum"
 	"gojn/servlet"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"gojn/internal/fault"
-	jt "gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/jnserver/quorum"
 )
 

@@ -14,8 +14,9 @@ import (
 
 	"gojn/internal/fault"
 	"gojn/jnserver"
-	jt "gojn/jnserver/jnservertest"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
 	"gojn/servlet"
@@ -49,7 +50,7 @@ func withFixture(t *testing.T, test func(s *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fixture{t: t}
 		s.setPeerResponse(quorum.Node{Writing: quorum.No})
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
 		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
 		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
 		s.Watch = New(Config{Node: s.node, FS: env.FS, Peers: peers.New(peers.Config{}), Fetcher: func(time.Duration) *servlet.Fetcher { return nil },

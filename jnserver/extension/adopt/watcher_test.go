@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gojn/jnserver/jnservertest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
 )
@@ -33,7 +34,7 @@ func TestRestoredFileFillsGap(t *testing.T) {
 				_, _ = n.J.EditLogManifest(1, true) // at the same time by the directory's clock
 				n.Put(first, first+2)
 				n.WantManifest("[1,3] [4,6] [7,9]")
-				if scan, err := readSegment(t, n.J, first); err != nil || scan.End != first+2 {
+				if scan, err := jt.ReadSegment(t, n.J, first); err != nil || scan.End != first+2 {
 					t.Errorf("it ends at %d, %v", scan.End, err)
 				}
 			})
@@ -63,12 +64,12 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"only the open one's first txid": {func(n *jnservertest.Watched) { n.Open(10, 20); n.Put(10, 10) },
 			three + " [10,20]", []string{"rejected edits_10-10: the file's txids conflict with edits_inprogress_10"}},
 		"nothing is known to be committed": {func(n *jnservertest.Watched) {
-			must(n.T, n.J.Close())
-			must(n.T, n.Mem.Remove(currentDir+"committed-txid"))
+			jt.Must(n.T, n.J.Close())
+			jt.Must(n.T, n.Mem.Remove(jt.CurrentDir+"committed-txid"))
 			n.Restart()
 			n.PutEnded(10, 12)
 		}, three, []string{"waits edits_10-12: the file's last txid 12 is not known to be committed"}},
-		"between the halves of an upgrade": {func(n *jnservertest.Watched) { must(n.T, n.J.DoPreUpgrade()); n.Put(4, 7) }, three, nil},
+		"between the halves of an upgrade": {func(n *jnservertest.Watched) { jt.Must(n.T, n.J.DoPreUpgrade()); n.Put(4, 7) }, three, nil},
 		"shorter than one in progress": {func(n *jnservertest.Watched) { n.Open(10, 20); n.Restart(); n.Put(10, 19) },
 			three + " [10,20]", []string{"rejected edits_10-19: edits_inprogress_10 is still in progress"}},
 		"after one in progress": {func(n *jnservertest.Watched) { n.Open(10, 11); n.Restart(); n.PutEnded(12, 14) },
@@ -76,7 +77,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"beyond the newest": {func(n *jnservertest.Watched) { n.PutEnded(10, 12) }, three, []string{"waits edits_10-12: the file's last txid 12"}},
 		"committed, but others may have more": {func(n *jnservertest.Watched) {
 			n.W.Committed = 20
-			must(n.T, n.J.Heartbeat(n.W.Info()))
+			jt.Must(n.T, n.J.Heartbeat(n.W.Info()))
 			n.Put(10, 19)
 		}, three, []string{"waits edits_10-19: the file may be incomplete"}},
 		"overlapping": {func(n *jnservertest.Watched) { lose(n, 4); n.Put(4, 7); n.Put(3, 6) }, "[1,3] [7,9]",
@@ -86,12 +87,12 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"ended, before a gap": {func(n *jnservertest.Watched) { n.Open(20, 20); n.PutEnded(10, 12) }, three + " [10,12] [20,20]", []string{"adopted edits_10-12"}},
 		"with other edits than a stale one": {func(n *jnservertest.Watched) {
 			stale(n)
-			writeTo(n.T, n.Mem, jnservertest.FinalPath(10, 19), slices.Concat(segmentFile(10, 10), frameWith(11, "else"), frames(12, 19)))
+			jt.WriteFile(n.T, n.Mem, jnservertest.FinalPath(10, 19), slices.Concat(jt.SegmentFile(10, 10), jt.FrameWith(11, "else"), jt.Frames(12, 19)))
 		}, three + " [20,20]", []string{"waits edits_10-19: the local file edits_inprogress_10 and edits_10-19 contain different edits"}},
 		"two for one gap": {func(n *jnservertest.Watched) { lose(n, 4); n.Put(4, 5); n.Put(4, 6) }, three,
 			[]string{"rejected edits_4-5: the file overlaps edits_4-6", "adopted edits_4-6"}},
 		"in progress": {func(n *jnservertest.Watched) {
-			writeTo(n.T, n.Mem, currentDir+storage.InProgressName(10), segmentFile(10, 12))
+			jt.WriteFile(n.T, n.Mem, jt.CurrentDir+storage.InProgressName(10), jt.SegmentFile(10, 12))
 		},
 			three, []string{"waits edits_inprogress_10: the file is an in-progress segment"}},
 		"other ranges for a removed one": {func(n *jnservertest.Watched) { n.Remove(4, 6); n.Put(4, 4); n.Put(5, 6) }, "[1,3] [4,4] [5,6] [7,9]",
@@ -100,7 +101,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"the newest, which was discarded": {func(n *jnservertest.Watched) {
 			n.Remove(7, 9)
 			n.Tick(1)
-			must(n.T, n.J.DiscardSegments(7))
+			jt.Must(n.T, n.J.DiscardSegments(7))
 			n.Put(7, 9)
 		}, "[1,3] [4,6]", []string{"waits edits_7-9"}},
 		"the newest, ended": {func(n *jnservertest.Watched) { lose(n, 7); n.PutEnded(7, 9) }, three, []string{"adopted edits_7-9"}},
@@ -108,9 +109,9 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 			[]string{"waits edits_1-3", "adopted edits_1-3", "adopted edits_4-6", "adopted edits_7-9"}},
 		"all, into a wiped node": {func(n *jnservertest.Watched) {
 			lose(n, 1, 4, 7)
-			must(n.T, n.J.Close())
+			jt.Must(n.T, n.J.Close())
 			for _, name := range []string{"last-promised-epoch", "last-writer-epoch", "committed-txid"} {
-				must(n.T, n.Mem.Remove(currentDir+name))
+				jt.Must(n.T, n.Mem.Remove(jt.CurrentDir+name))
 			}
 			n.Restart()
 			n.Put(1, 3)
@@ -120,7 +121,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"for a stale one": {func(n *jnservertest.Watched) { stale(n); n.Put(10, 19) }, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
 		"for a stale one that was removed": {func(n *jnservertest.Watched) {
 			stale(n)
-			must(n.T, n.Mem.Remove(currentDir+storage.InProgressName(10)))
+			jt.Must(n.T, n.Mem.Remove(jt.CurrentDir+storage.InProgressName(10)))
 			n.Put(10, 19)
 		}, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
 	} {
@@ -142,7 +143,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 				return // the next start counts it, as Java's does
 			}
 			n.Mem = n.Mem.CrashClone(nil)
-			n.J = openJournal(t, newEnv(n.Mem, noFetch))
+			n.J = jnservertest.Open(t, jnservertest.NewEnv(n.Mem, jt.NoFetch))
 			n.WantManifest(tt.manifest)
 		})
 	}
@@ -159,7 +160,7 @@ func TestAdoptedFileIsDurable(t *testing.T) {
 		if fails != "" {
 			n.Hook = func(op memfs.Op) error {
 				if op.Kind == fails {
-					return &memfs.Lost{Err: errDisk}
+					return &memfs.Lost{Err: jt.ErrDisk}
 				}
 				return nil
 			}
@@ -172,7 +173,7 @@ func TestAdoptedFileIsDurable(t *testing.T) {
 			continue
 		}
 		n.WantManifest("[1,3] [4,6] [7,9]")
-		if got := readFrom(t, n.Mem.CrashClone(nil), jnservertest.FinalPath(4, 6)); !slices.Equal(got, segmentFile(4, 6)) {
+		if got := jt.ReadFile(t, n.Mem.CrashClone(nil), jnservertest.FinalPath(4, 6)); !slices.Equal(got, jt.SegmentFile(4, 6)) {
 			t.Errorf("after a power cut it has %q", got)
 		}
 	}
@@ -185,9 +186,9 @@ func TestUnfinishedCopy(t *testing.T) {
 		n := jnservertest.NewWatched(t)
 		n.Remove(4, 6)
 		n.Tick(1)
-		data := segmentFile(4, 6)
-		for _, size := range []int{0, 5, 8 + frameLen, len(data) - 1} {
-			writeTo(t, n.Mem, jnservertest.FinalPath(4, 6), data[:size])
+		data := jt.SegmentFile(4, 6)
+		for _, size := range []int{0, 5, 8 + jt.FrameLen, len(data) - 1} {
+			jt.WriteFile(t, n.Mem, jnservertest.FinalPath(4, 6), data[:size])
 			n.Tick(25)
 			n.WantManifest("[1,3] [7,9]")
 		}
@@ -223,14 +224,14 @@ func TestIntactFileReplacesDamagedSegment(t *testing.T) {
 	for name, replace := range map[string]func(n *jnservertest.Watched){
 		"in place": func(n *jnservertest.Watched) { n.Put(7, 9) },
 		"by rename": func(n *jnservertest.Watched) {
-			writeTo(n.T, n.Mem, journalRoot+"/copy", segmentFile(7, 9))
-			must(n.T, n.Mem.Rename(journalRoot+"/copy", jnservertest.FinalPath(7, 9)))
+			jt.WriteFile(n.T, n.Mem, jt.Root+"/copy", jt.SegmentFile(7, 9))
+			jt.Must(n.T, n.Mem.Rename(jt.Root+"/copy", jnservertest.FinalPath(7, 9)))
 		},
 		"after its removal": func(n *jnservertest.Watched) { n.Remove(7, 9); n.Tick(1); n.Put(7, 9) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := jnservertest.NewWatched(t)
-			flip(t, n.Mem, jnservertest.FinalPath(7, 9), 20)
+			jt.Flip(t, n.Mem, jnservertest.FinalPath(7, 9), 20)
 			n.Restart()
 			n.Tick(5)
 			n.Hook = func(op memfs.Op) error {
@@ -247,10 +248,10 @@ func TestIntactFileReplacesDamagedSegment(t *testing.T) {
 			replace(n)
 			n.Tick(1)
 			n.WantEvents("adopted edits_7-9")
-			if got := readFrom(t, n.Mem.CrashClone(nil), jnservertest.FinalPath(7, 9)); !slices.Equal(got, segmentFile(7, 9)) {
+			if got := jt.ReadFile(t, n.Mem.CrashClone(nil), jnservertest.FinalPath(7, 9)); !slices.Equal(got, jt.SegmentFile(7, 9)) {
 				t.Errorf("after a power cut it has %q", got)
 			}
-			answer, err := n.J.PrepareRecovery(newWriter(t, n.J, 2).Info(), 7)
+			answer, err := n.J.PrepareRecovery(jt.NewWriter(t, n.J, 2).Info(), 7)
 			if bad := n.J.Snapshot().Bad; err != nil || answer.Segment.End != 9 || len(bad) > 0 {
 				t.Errorf("%+v, %v; bad are %v", answer, err, bad)
 			}
@@ -262,12 +263,15 @@ func TestIntactFileReplacesDamagedSegment(t *testing.T) {
 // upgrade, discard, or disk error precedes the next periodic scan.
 func TestShortFileAddedBetweenScans(t *testing.T) {
 	for name, then := range map[string]func(n *jnservertest.Watched){
-		"stop":     func(n *jnservertest.Watched) { must(n.T, n.J.Close()) },
-		"recovery": func(n *jnservertest.Watched) { n.W = newWriter(n.T, n.J, 2); n.Finalize(10, 20) },
-		"upgrade":  func(n *jnservertest.Watched) { must(n.T, n.J.DoPreUpgrade()); must(n.T, n.J.DoUpgrade(upgradedInfo)) },
-		"discard":  func(n *jnservertest.Watched) { must(n.T, n.J.DiscardSegments(21)) },
+		"stop":     func(n *jnservertest.Watched) { jt.Must(n.T, n.J.Close()) },
+		"recovery": func(n *jnservertest.Watched) { n.W = jt.NewWriter(n.T, n.J, 2); n.Finalize(10, 20) },
+		"upgrade": func(n *jnservertest.Watched) {
+			jt.Must(n.T, n.J.DoPreUpgrade())
+			jt.Must(n.T, n.J.DoUpgrade(jt.UpgradedInfo))
+		},
+		"discard": func(n *jnservertest.Watched) { jt.Must(n.T, n.J.DiscardSegments(21)) },
 		"fault": func(n *jnservertest.Watched) {
-			n.Hook = (&failing{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "rename" }}).Hook
+			n.Hook = (&jt.Fault{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "rename" }}).Hook
 			if n.J.FinalizeLogSegment(n.W.Info(), 10, 20) == nil {
 				n.T.Error("no fault")
 			}
@@ -282,7 +286,7 @@ func TestShortFileAddedBetweenScans(t *testing.T) {
 			n.Tick(5)
 			n.Put(10, 19)
 			then(n)
-			n.J = openJournal(t, newEnv(everything(n.Mem), noFetch))
+			n.J = jnservertest.Open(t, jnservertest.NewEnv(jt.Everything(n.Mem), jt.NoFetch))
 			n.WantManifest("[1,3] [4,6] [7,9] [10,20]")
 		})
 	}
@@ -307,7 +311,7 @@ func TestScanIgnoresOwnFiles(t *testing.T) {
 	var later []func()
 	n.Env.Background = func(task func()) { later = append(later, task) }
 	n.Restart()
-	must(t, n.J.PurgeLogsOlderThan(n.W.Info(), 7))
+	jt.Must(t, n.J.PurgeLogsOlderThan(n.W.Info(), 7))
 	n.Tick(31)
 	for _, task := range later {
 		task()
@@ -356,9 +360,9 @@ func TestScanIgnoresOwnFiles(t *testing.T) {
 		first++
 	}
 	n.Hook = nil
-	must(t, n.J.DoPreUpgrade())
+	jt.Must(t, n.J.DoPreUpgrade())
 	n.Tick(31)
-	must(t, n.J.DoUpgrade(upgradedInfo))
+	jt.Must(t, n.J.DoUpgrade(jt.UpgradedInfo))
 	n.Tick(31)
 	n.WantEvents()
 	if got := len(n.J.Snapshot().Segments); got != 25 {
@@ -370,7 +374,7 @@ func TestScanIgnoresOwnFiles(t *testing.T) {
 // no I/O. In a large directory a roll triggers no listing, but a file added during the roll is still found later.
 func TestUnchangedDirectoryCostsAStat(t *testing.T) {
 	n := jnservertest.NewWatched(t)
-	must(t, n.J.Close())
+	jt.Must(t, n.J.Close())
 	for tx := storage.TxID(10); tx < 1100; tx++ {
 		n.Put(tx, tx)
 	}
@@ -415,7 +419,7 @@ func TestManifestWithHangingDisk(t *testing.T) {
 	n := jnservertest.NewWatched(t)
 	n.Remove(4, 6)
 	var running sync.WaitGroup
-	gate, hangs, waits := newGate(), "syncdata", 0
+	gate, hangs, waits := jt.NewGate(), "syncdata", 0
 	n.Env.Background = running.Go
 	n.Env.Within = func(ctx context.Context, _ time.Duration) (context.Context, context.CancelFunc) {
 		waits++
@@ -435,13 +439,13 @@ func TestManifestWithHangingDisk(t *testing.T) {
 		return nil
 	}
 	gate.Armed.Store(true)
-	running.Go(func() { _ = n.J.Write(n.W.Info(), writes(10, 11, 11)) })
+	running.Go(func() { _ = n.J.Write(n.W.Info(), jt.Writes(10, 11, 11)) })
 	<-gate.Arrived
 	n.WantManifest("[1,3] [7,9] [10,10]")
 	close(gate.Open)
 	running.Wait()
 
-	gate, hangs, waits = newGate(), "stat", 0
+	gate, hangs, waits = jt.NewGate(), "stat", 0
 	gate.Armed.Store(true)
 	n.Put(4, 6)
 	n.WantManifest("[1,3] [7,9] [10,11]")
@@ -459,7 +463,7 @@ func TestManifestWithHangingDisk(t *testing.T) {
 // every sync round.
 func TestPeersDoNotTriggerLargeListings(t *testing.T) {
 	n := jnservertest.NewWatched(t)
-	must(t, n.J.Close())
+	jt.Must(t, n.J.Close())
 	next := storage.TxID(11) // after a gap
 	for ; next < 11+995; next++ {
 		n.Put(next, next)
@@ -472,7 +476,7 @@ func TestPeersDoNotTriggerLargeListings(t *testing.T) {
 		return listed
 	}
 	manifest := func(since storage.TxID) func() {
-		return func() { _, err := n.J.EditLogManifest(since, false); must(t, err) }
+		return func() { _, err := n.J.EditLogManifest(since, false); jt.Must(t, err) }
 	}
 	for segments := 999; segments <= 1000; segments, next = segments+1, next+1 {
 		n.Open(next, next)
@@ -494,7 +498,7 @@ func TestScanTimeout(t *testing.T) {
 		return context.WithCancel(ctx)
 	}
 	n.Restart()
-	if newWriter(t, n.J, 2); limit != 3*time.Second {
+	if jt.NewWriter(t, n.J, 2); limit != 3*time.Second {
 		t.Error(limit)
 	}
 }
@@ -506,8 +510,8 @@ func TestWaitingFileIsRemoved(t *testing.T) {
 	n.Tick(5)
 	n.Remove(10, 12)
 	n.Open(10, 20)
-	if n.Tick(5); has(t, n.Mem, currentDir+"gojn.refused") || !n.J.Snapshot().Votes() {
-		t.Errorf("%v, %v", names(t, n.Mem, currentDir), n.J.VoteError())
+	if n.Tick(5); jt.Exists(t, n.Mem, jt.CurrentDir+"gojn.refused") || !n.J.Snapshot().Votes() {
+		t.Errorf("%v, %v", jt.Names(t, n.Mem, jt.CurrentDir), n.J.VoteError())
 	}
 }
 
@@ -515,9 +519,9 @@ func TestWaitingFileIsRemoved(t *testing.T) {
 // process may own by then.
 func TestClosedJournalDoesNotScan(t *testing.T) {
 	n := jnservertest.NewWatched(t)
-	_, err := readSegment(t, n.J, 1)
-	must(t, errors.Join(err, n.J.Close()))
+	_, err := jt.ReadSegment(t, n.J, 1)
+	jt.Must(t, errors.Join(err, n.J.Close()))
 	n.Hook = func(op memfs.Op) error { t.Errorf("%+v", op); return nil }
-	must(t, errors.Join(n.J.CheckFiles(t.Context()), n.J.DropMissing(), n.J.CheckServed(t.Context())))
+	jt.Must(t, errors.Join(n.J.CheckFiles(t.Context()), n.J.DropMissing(), n.J.CheckServed(t.Context())))
 	n.Hook = nil
 }

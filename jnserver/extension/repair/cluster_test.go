@@ -16,7 +16,9 @@ import (
 
 	"gojn/internal/testing/recovery"
 	"gojn/jnserver"
+	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
@@ -62,7 +64,7 @@ type disk struct {
 	down      bool
 }
 
-var openFile = currentDir + storage.InProgressName(1)
+var openFile = jt.CurrentDir + storage.InProgressName(1)
 
 func newCluster(t testing.TB, disks ...disk) *cluster {
 	t.Helper()
@@ -80,10 +82,10 @@ func newCluster(t testing.TB, disks ...disk) *cluster {
 
 func (n *node) fill(d disk) {
 	t := n.cluster.t
-	defer func() { n.mem = everything(n.mem) }()
-	put := func(name string, data []byte) { writeTo(t, n.mem, currentDir+name, data) }
+	defer func() { n.mem = jt.Everything(n.mem) }()
+	put := func(name string, data []byte) { jt.WriteFile(t, n.mem, jt.CurrentDir+name, data) }
 	put("VERSION", fmt.Appendf(nil, "namespaceID=%d\nstorageType=JOURNAL_NODE\ncTime=1\nclusterID=%s\nlayoutVersion=%d\n",
-		fixtureInfo.NamespaceID, fixtureInfo.ClusterID, layout))
+		jt.Info.NamespaceID, jt.Info.ClusterID, jt.Layout))
 	if d.wiped {
 		return
 	}
@@ -100,22 +102,22 @@ func (n *node) fill(d disk) {
 		put(storage.InProgressName(1), d.file)
 	}
 	if d.later {
-		put(storage.InProgressName(100), segmentFile(100, 100))
+		put(storage.InProgressName(100), jt.SegmentFile(100, 100))
 	}
 	if d.accepted.AcceptedIn > 0 {
-		dir, err := storage.Open(storage.Options{FS: n.mem, Root: journalRoot})
-		must(t, err)
-		must(t, errors.Join(dir.SetPaxos(d.accepted), dir.Close()))
+		dir, err := storage.Open(storage.Options{FS: n.mem, Root: jt.Root})
+		jt.Must(t, err)
+		jt.Must(t, errors.Join(dir.SetPaxos(d.accepted), dir.Close()))
 	}
 }
 
 func (n *node) start() {
-	env := newEnv(memfs.Inject(n.mem, func(op memfs.Op) error {
+	env := jnservertest.NewEnv(memfs.Inject(n.mem, func(op memfs.Op) error {
 		if n.hook == nil {
 			return nil
 		}
 		return n.hook(op)
-	}), fetchFunc(n.cluster.fetch))
+	}), jt.FetchFunc(n.cluster.fetch))
 	env.Holders, env.Within = n, n.cluster.within
 	env.Events = func(_ string, e journal.Event) {
 		if e, ok := e.(journal.SegmentRepaired); ok {
@@ -123,8 +125,8 @@ func (n *node) start() {
 		}
 	}
 	var err error
-	n.Journal, err = jnserver.OpenJournal(env, "ns1", journalRoot)
-	must(n.cluster.t, err)
+	n.Journal, err = jnserver.OpenJournal(env, "ns1", jt.Root)
+	jt.Must(n.cluster.t, err)
 }
 
 func (c *cluster) within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
@@ -193,7 +195,7 @@ func (c *cluster) promise() {
 	c.epoch++
 	for _, n := range c.all {
 		if !n.down {
-			_, _, _ = n.NewEpoch(fixtureInfo, c.epoch, "") // a wiped node refuses
+			_, _, _ = n.NewEpoch(jt.Info, c.epoch, "") // a wiped node refuses
 		}
 	}
 }
@@ -274,11 +276,11 @@ func (c *cluster) recover() storage.TxID {
 
 // hasFinalized reports whether the node has finalized segment 1 at txid last, with contents that start with file.
 func (n *node) hasFinalized(file []byte, last storage.TxID) bool {
-	name := currentDir + storage.FinalizedName(1, last)
+	name := jt.CurrentDir + storage.FinalizedName(1, last)
 	if _, err := n.mem.Stat(name); err != nil {
 		return false
 	}
-	return bytes.HasPrefix(readFrom(n.cluster.t, n.mem, name), file)
+	return bytes.HasPrefix(jt.ReadFile(n.cluster.t, n.mem, name), file)
 }
 
 // problems describes the node's bad segments and why they have not been repaired.

@@ -8,7 +8,7 @@ import (
 
 	"gojn/jnserver/extension/repair"
 	"gojn/jnserver/journal"
-	"gojn/jnserver/journal/journaltest"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
@@ -29,9 +29,9 @@ func (finalizedOn) Holder(context.Context, string, string, storage.TxID) (quorum
 // the other nodes.
 func TestNeededToFinalize(t *testing.T) {
 	var access journal.Access
-	env := journaltest.NewEnv(memfs.NewMem(), nil)
+	env := jt.NewEnv(memfs.NewMem(), nil)
 	env.Add = func(a journal.Access) journal.Extensions { access = a; return journal.Extensions{} }
-	journaltest.Open(t, env)
+	jt.Open(t, env)
 	for answers, want := range map[finalizedOn]bool{{1, 3}: true, {2, 3}: false, {0, 0}: false} {
 		if got := repair.New(access, storage.Access{}, nil, nil, answers).NeededToFinalize(t.Context(), 1); got != want {
 			t.Errorf("%+v: needed %t", answers, got)

@@ -20,6 +20,7 @@ import (
 	"gojn/jnserver/extension/fulldisk"
 	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -83,7 +84,7 @@ func TestRepairInRecovery(t *testing.T) {
 	}
 	noHeader := func(file []byte) []byte { return slices.Concat([]byte{0x7F}, file[1:]) }
 	// Two writers have begun and ended the segment alike, with other operations between.
-	ended := func(writer string) []byte { return padded(append(history(2, writer), frameWith(3, "")...)) }
+	ended := func(writer string) []byte { return padded(append(history(2, writer), jt.FrameWith(3, "")...)) }
 	for _, c := range []struct {
 		name  string
 		disks []disk
@@ -166,7 +167,7 @@ func TestRepairInRecovery(t *testing.T) {
 				if err == nil || !strings.Contains(err.Error(), c.why) {
 					t.Errorf("it answers %v, %v; want %q", answer.Segment, err, c.why)
 				}
-				if !bytes.Equal(readFrom(t, a.mem, openFile), c.disks[0].file) {
+				if !bytes.Equal(jt.ReadFile(t, a.mem, openFile), c.disks[0].file) {
 					t.Error("the file has changed")
 				}
 				return
@@ -174,13 +175,13 @@ func TestRepairInRecovery(t *testing.T) {
 			if end := (vote{answer, a}).end(); err != nil || end != c.end {
 				t.Fatalf("it answers txid %d, %v; want %d", end, err, c.end)
 			}
-			if scan, err := readSegment(t, a.Journal, 1); err != nil || scan.Holds(1, c.end) != nil || a.Snapshot().Highest != c.end {
+			if scan, err := jt.ReadSegment(t, a.Journal, 1); err != nil || scan.Holds(1, c.end) != nil || a.Snapshot().Highest != c.end {
 				t.Errorf("readers get %+v, %v, up to txid %d", scan, err, a.Snapshot().Highest)
 			}
 			var kept []string
-			for _, name := range names(t, a.mem, currentDir) {
-				if suffix, ok := strings.CutPrefix(currentDir+name, openFile); ok && suffix != "" {
-					if kept = append(kept, suffix); !bytes.Equal(readFrom(t, a.mem, openFile+suffix), c.disks[0].file) {
+			for _, name := range jt.Names(t, a.mem, jt.CurrentDir) {
+				if suffix, ok := strings.CutPrefix(jt.CurrentDir+name, openFile); ok && suffix != "" {
+					if kept = append(kept, suffix); !bytes.Equal(jt.ReadFile(t, a.mem, openFile+suffix), c.disks[0].file) {
 						t.Errorf("%s is not the old file", name)
 					}
 				}
@@ -191,8 +192,8 @@ func TestRepairInRecovery(t *testing.T) {
 			if after := all.metadata(); after != before {
 				t.Errorf("epochs and records were\n%s\nand are\n%s", before, after)
 			}
-			if slices.Contains(names(t, a.mem, journalRoot), "edits.sync") {
-				t.Errorf("left over: %v", names(t, a.mem, journalRoot+"/edits.sync"))
+			if slices.Contains(jt.Names(t, a.mem, jt.Root), "edits.sync") {
+				t.Errorf("left over: %v", jt.Names(t, a.mem, jt.Root+"/edits.sync"))
 			}
 		})
 	}
@@ -238,7 +239,7 @@ func TestRepairWithoutWriter(t *testing.T) {
 				t.Fatal("the start has not found it")
 			}
 			err := a.Repair(t.Context(), 1, nil)
-			got := readFrom(t, a.mem, currentDir+a.Snapshot().Segments[0].Name)
+			got := jt.ReadFile(t, a.mem, jt.CurrentDir+a.Snapshot().Segments[0].Name)
 			if c.want == nil {
 				if err == nil || !strings.Contains(a.problems(), c.why) || !bytes.Equal(got, c.disks[0].file) {
 					t.Errorf("%v, want %q and the old file; %s", err, c.why, a.problems())
@@ -261,11 +262,11 @@ func TestTruncationWaitsForPromises(t *testing.T) {
 		c := newCluster(t, disk{file: torn(0xFF)}, disk{file: torn(0xFF)}, disk{})
 		c.limits = map[time.Duration]int{}
 		a, late := c.all[0], c.all[2]
-		w := &writer{Epoch: 1}
-		must(t, late.StartLogSegment(w.Info(), 1, layout))
+		w := &jt.Writer{Epoch: 1}
+		jt.Must(t, late.StartLogSegment(w.Info(), 1, jt.Layout))
 		write := func(first, last storage.TxID) {
 			from, _ := offsetsOf(first)
-			must(t, late.Write(w.Info(), journal.Batch{Segment: 1, First: first, Count: int64(last - first + 1), Records: history(last, "one")[from:]}))
+			jt.Must(t, late.Write(w.Info(), journal.Batch{Segment: 1, First: first, Count: int64(last - first + 1), Records: history(last, "one")[from:]}))
 		}
 		write(1, 10)
 		late.down = true
@@ -278,8 +279,8 @@ func TestTruncationWaitsForPromises(t *testing.T) {
 					if arrives {
 						write(11, 40)
 					}
-					_, _, err := late.NewEpoch(fixtureInfo, c.epoch, "")
-					must(t, err)
+					_, _, err := late.NewEpoch(jt.Info, c.epoch, "")
+					jt.Must(t, err)
 				}
 			}
 		}
@@ -299,10 +300,10 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 		c.beforeDownload = func(*node) {
 			c.beforeDownload = nil
 			c.promise()
-			must(t, a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1"))
+			jt.Must(t, a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1"))
 		}
-		must(t, a.Repair(t.Context(), 1, nil))
-		if !bytes.Equal(readFrom(t, a.mem, openFile), one(6)) {
+		jt.Must(t, a.Repair(t.Context(), 1, nil))
+		if !bytes.Equal(jt.ReadFile(t, a.mem, openFile), one(6)) {
 			t.Error("the repair has replaced what a recovery accepted")
 		}
 	})
@@ -312,23 +313,23 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 		c.beforeDownload = func(*node) {
 			c.beforeDownload = nil
 			c.promise()
-			a.hook = (&failing{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "rename" && op.To == openFile }}).Hook
-			wantError(t, a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1"),
+			a.hook = (&jt.Fault{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "rename" && op.To == openFile }}).Hook
+			jt.WantError(t, a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1"),
 				javaerr.IOException, "rename")
 			a.hook = nil
 		}
-		wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a NameNode has come meanwhile")
+		jt.WantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a NameNode has come meanwhile")
 	})
 	t.Run("it is trusted again", func(t *testing.T) {
 		c := newCluster(t, disk{}, off, off)
 		a := c.all[0]
-		must(t, a.StartLogSegment(a.info(), 1, layout))
+		jt.Must(t, a.StartLogSegment(a.info(), 1, jt.Layout))
 		lagging := a.info()
 		lagging.Committed, lagging.HasCommitted = 3, true
-		must(t, a.Write(lagging, writes(1, 1, 3)))
-		a.hook = (&failing{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "syncdata" }}).Hook
+		jt.Must(t, a.Write(lagging, jt.Writes(1, 1, 3)))
+		a.hook = (&jt.Fault{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "syncdata" }}).Hook
 		_ = a.FinalizeLogSegment(a.info(), 1, 3)
-		wantBad(t, a.Journal, openFile, journal.Unverified)
+		jt.WantBad(t, a.Journal, openFile, journal.Unverified)
 		a.hook = func(op memfs.Op) error {
 			if op.Kind == "writeat" { // of the new file. Without room for a copy the recovery writes the old one over itself.
 				a.hook = nil
@@ -337,9 +338,9 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 			}
 			return nil
 		}
-		before := readFrom(t, a.mem, openFile)
+		before := jt.ReadFile(t, a.mem, openFile)
 		a.repairedFrom = "no repair"
-		if err := a.Repair(t.Context(), 1, nil); err != nil || a.repairedFrom != "no repair" || !bytes.Equal(readFrom(t, a.mem, openFile), before) {
+		if err := a.Repair(t.Context(), 1, nil); err != nil || a.repairedFrom != "no repair" || !bytes.Equal(jt.ReadFile(t, a.mem, openFile), before) {
 			t.Errorf("it was replaced: %v", err)
 		}
 	})
@@ -347,8 +348,8 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 		c := newCluster(t, disk{file: torn(0xFF)}, disk{file: one(10)})
 		a := c.all[0]
 		c.promise()
-		c.beforeDownload = func(*node) { must(t, a.Heartbeat(journal.RequestInfo{Epoch: c.epoch + 1})) }
-		if _, err := a.PrepareRecovery(a.info(), 1); err == nil || !bytes.Equal(readFrom(t, a.mem, openFile), torn(0xFF)) {
+		c.beforeDownload = func(*node) { jt.Must(t, a.Heartbeat(journal.RequestInfo{Epoch: c.epoch + 1})) }
+		if _, err := a.PrepareRecovery(a.info(), 1); err == nil || !bytes.Equal(jt.ReadFile(t, a.mem, openFile), torn(0xFF)) {
 			t.Errorf("it was cut for a recovery that is over: %v", err)
 		}
 	})
@@ -356,9 +357,9 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 		c := newCluster(t, disk{file: wrongBit(one(9), 2)}, disk{file: one(9)})
 		a := c.all[0]
 		c.promise()
-		c.beforeDownload = func(*node) { must(t, a.Heartbeat(a.info())) }
+		c.beforeDownload = func(*node) { jt.Must(t, a.Heartbeat(a.info())) }
 		_, err := a.PrepareRecovery(a.info(), 1)
-		wantError(t, err, javaerr.IOException, "went on while this node repaired it")
+		jt.WantError(t, err, javaerr.IOException, "went on while this node repaired it")
 	})
 	t.Run("the source cannot read its epochs any more", func(t *testing.T) {
 		c := newCluster(t, disk{file: overwritten(one(3), 2, 3)}, disk{file: one(3)}, off)
@@ -371,12 +372,12 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 		c := newCluster(t, disk{file: overwritten(one(3), 2, 3)}, disk{file: one(1)}, off)
 		a, b := c.all[0], c.all[1]
 		c.beforeDownload = func(*node) {
-			w := &writer{Epoch: 2}
-			must(t, b.StartLogSegment(w.Info(), 1, layout))
-			must(t, b.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 3, Records: history(3, "two")[editlog.HeaderLen:]}))
+			w := &jt.Writer{Epoch: 2}
+			jt.Must(t, b.StartLogSegment(w.Info(), 1, jt.Layout))
+			jt.Must(t, b.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 3, Records: history(3, "two")[editlog.HeaderLen:]}))
 		}
 		if a.Repair(t.Context(), 1, nil) == nil {
-			t.Errorf("it has taken the next writer's transactions: %q", readFrom(t, a.mem, openFile))
+			t.Errorf("it has taken the next writer's transactions: %q", jt.ReadFile(t, a.mem, openFile))
 		}
 	})
 }
@@ -385,8 +386,8 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 // the last txid that the node acknowledged.
 func TestRepairWhileRunning(t *testing.T) {
 	for name, lose := range map[string]func(n *node, file string){
-		"removed":   func(n *node, file string) { must(t, n.mem.Remove(file)) },
-		"cut short": func(n *node, file string) { cut(t, n.mem, file, 30) },
+		"removed":   func(n *node, file string) { jt.Must(t, n.mem.Remove(file)) },
+		"cut short": func(n *node, file string) { jt.Truncate(t, n.mem, file, 30) },
 		"unreadable": func(n *node, file string) {
 			n.hook = func(op memfs.Op) error {
 				if op.Kind == "rename" && op.To == file {
@@ -403,12 +404,12 @@ func TestRepairWhileRunning(t *testing.T) {
 				c := newCluster(t, disk{}, disk{}, off)
 				file := openFile
 				for _, n := range c.all[:2] {
-					w := &writer{Epoch: 1}
-					must(t, n.StartLogSegment(w.Info(), 1, layout))
-					must(t, n.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 6, Records: history(6, "one")[editlog.HeaderLen:]}))
+					w := &jt.Writer{Epoch: 1}
+					jt.Must(t, n.StartLogSegment(w.Info(), 1, jt.Layout))
+					jt.Must(t, n.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 6, Records: history(6, "one")[editlog.HeaderLen:]}))
 					if finalize {
-						must(t, n.FinalizeLogSegment(w.Info(), 1, 6))
-						file = currentDir + storage.FinalizedName(1, 6)
+						jt.Must(t, n.FinalizeLogSegment(w.Info(), 1, 6))
+						file = jt.CurrentDir + storage.FinalizedName(1, 6)
 					}
 				}
 				lose(c.all[0], file)
@@ -442,11 +443,11 @@ func TestDamagedDownloadIsFilled(t *testing.T) {
 			if c.filled {
 				want = history(20, "one")
 			}
-			if got := readFrom(t, a.mem, openFile); (err == nil) != c.filled || !bytes.Equal(got, want) {
+			if got := jt.ReadFile(t, a.mem, openFile); (err == nil) != c.filled || !bytes.Equal(got, want) {
 				t.Errorf("%v, %q", err, got)
 			}
 			if !c.filled {
-				wantError(t, err, javaerr.IOException, "has txid 5")
+				jt.WantError(t, err, javaerr.IOException, "has txid 5")
 			}
 		})
 	}
@@ -461,13 +462,13 @@ func TestDownloadWithGarbageAtItsEnd(t *testing.T) {
 		a.hook = func(op memfs.Op) error {
 			part := strings.HasSuffix(op.Path, ".part")
 			if refilled = refilled || part && op.Kind == "truncate"; fails && refilled && part && op.Kind == "readat" {
-				return errDisk
+				return jt.ErrDisk
 			}
 			return nil
 		}
 		c.promise()
 		err := a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 20, InProgress: true}, "B segment 1")
-		if fails && !errors.Is(err, errDisk) || !fails && (err != nil || !bytes.Equal(readFrom(t, a.mem, openFile), history(20, "one"))) {
+		if fails && !errors.Is(err, jt.ErrDisk) || !fails && (err != nil || !bytes.Equal(jt.ReadFile(t, a.mem, openFile), history(20, "one"))) {
 			t.Errorf("the reading fails: %t; %v", fails, err)
 		}
 	}
@@ -505,7 +506,7 @@ func TestRepairWithActiveWriter(t *testing.T) {
 	whole := history(6, "one")
 	c := newCluster(t, disk{file: wrongBit(whole, 2), finalized: 6}, disk{file: whole, finalized: 6}, off)
 	a := c.all[0]
-	must(t, a.StartLogSegment(a.info(), 7, layout))
+	jt.Must(t, a.StartLogSegment(a.info(), 7, jt.Layout))
 	if err := a.Repair(t.Context(), 1, nil); err != nil || !a.hasFinalized(whole, 6) {
 		t.Fatalf("%v%s", err, c.problems())
 	}
@@ -516,12 +517,12 @@ func TestRepairWithActiveWriter(t *testing.T) {
 		}
 		return nil
 	}
-	must(t, a.Repair(t.Context(), 1, nil))
+	jt.Must(t, a.Repair(t.Context(), 1, nil))
 	a.hook = nil
-	must(t, a.mem.Remove(currentDir+storage.FinalizedName(1, 6)))
+	jt.Must(t, a.mem.Remove(jt.CurrentDir+storage.FinalizedName(1, 6)))
 	c.all[1].down = true
 	_, _ = a.PrepareRecovery(a.info(), 1)
-	wantBad(t, a.Journal, currentDir+storage.FinalizedName(1, 6), journal.Missing)
+	jt.WantBad(t, a.Journal, jt.CurrentDir+storage.FinalizedName(1, 6), journal.Missing)
 	c.all[1].down = false
 	if _, err := a.PrepareRecovery(a.info(), 1); err != nil || !a.hasFinalized(whole, 6) {
 		t.Errorf("after its removal: %v%s", err, c.problems())
@@ -537,7 +538,7 @@ func TestRepairErrors(t *testing.T) {
 	if err := a.Repair(ctx, 1, nil); !errors.Is(err, context.Canceled) || a.Snapshot().Bad[0].NotRepaired != nil {
 		t.Errorf("%v%s", err, c.problems())
 	}
-	a.hook = (&failing{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "readat" && op.Path == openFile }}).Hook
+	a.hook = (&jt.Fault{Armed: true, Match: func(op memfs.Op) bool { return op.Kind == "readat" && op.Path == openFile }}).Hook
 	if err := a.Repair(t.Context(), 1, nil); !errors.Is(err, syscall.EIO) {
 		t.Errorf("the file cannot be read: %v", err)
 	}
@@ -547,27 +548,27 @@ func TestRepairErrors(t *testing.T) {
 // the open segment, and the entire file of any other in-progress segment.
 func TestHolderAndOpenCopy(t *testing.T) {
 	mem := memfs.NewMem()
-	j, w := written(t, newEnv(mem, noFetch))
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(mem, jt.NoFetch))
 	if open, earlier := j.Holder(4).Had, j.Holder(1).Had; open != 8 || earlier != 6 {
 		t.Errorf("it has had txid %d of the open segment, and knows %d as committed", open, earlier)
 	}
 	want := func(size int) {
 		t.Helper()
 		r, err := j.OpenCopy(4)
-		must(t, err)
-		if must(t, r.File.Close()); r.Visible != int64(size) {
+		jt.Must(t, err)
+		if jt.Must(t, r.File.Close()); r.Visible != int64(size) {
 			t.Errorf("%d bytes, want %d", r.Visible, size)
 		}
 	}
-	want(len(segmentFile(4, 8)))
-	must(t, j.StartLogSegment(w.Info(), 9, layout))
-	flip(t, mem, inProgressPath, 20)
-	must(t, j.Close())
-	j = openJournal(t, newEnv(mem, noFetch))
-	must(t, j.StartLogSegment(w.Info(), 10, layout))
-	want(len(readFrom(t, mem, inProgressPath)))
+	want(len(jt.SegmentFile(4, 8)))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
+	jt.Flip(t, mem, jt.InProgressPath, 20)
+	jt.Must(t, j.Close())
+	j = jnservertest.Open(t, jnservertest.NewEnv(mem, jt.NoFetch))
+	jt.Must(t, j.StartLogSegment(w.Info(), 10, jt.Layout))
+	want(len(jt.ReadFile(t, mem, jt.InProgressPath)))
 	_, err := j.OpenCopy(5)
-	wantError(t, err, javaerr.ClassOf(fs.ErrNotExist), "no edit log found starting at txid 5")
+	jt.WantError(t, err, javaerr.ClassOf(fs.ErrNotExist), "no edit log found starting at txid 5")
 }
 
 // TestRepairWithLowDiskSpace: a repair leaves the last free space for new edits, unless a recovery is waiting for it.
@@ -591,7 +592,7 @@ func TestNodesRepairEachOther(t *testing.T) {
 	}
 	repairing.Wait()
 	for _, n := range c.all[:2] {
-		if !bytes.Equal(readFrom(t, n.mem, openFile), history(9, "one")) {
+		if !bytes.Equal(jt.ReadFile(t, n.mem, openFile), history(9, "one")) {
 			t.Error(n.problems())
 		}
 	}
@@ -658,7 +659,7 @@ func TestRepairAndPowerCut(t *testing.T) {
 					if end := again.recover(); end != c.end || !again.all[0].hasFinalized(history(end, "one"), end) {
 						t.Fatalf("operation %d, disk %d: the next recovery ends at txid %d%s", at, i, end, again.problems())
 					}
-					if c.kept != "" && !bytes.Equal(readFrom(t, again.all[0].mem, openFile+c.kept), c.disks[0].file) {
+					if c.kept != "" && !bytes.Equal(jt.ReadFile(t, again.all[0].mem, openFile+c.kept), c.disks[0].file) {
 						t.Fatalf("operation %d, disk %d: the old file is not kept", at, i)
 					}
 				}
@@ -674,24 +675,24 @@ func TestAcceptedFileIsGone(t *testing.T) {
 	a := c.all[0]
 	c.promise()
 	_, err := a.PrepareRecovery(a.info(), 1)
-	wantError(t, err, javaerr.IOException, "what is on disk is nothing; not repaired: ")
+	jt.WantError(t, err, javaerr.IOException, "what is on disk is nothing; not repaired: ")
 }
 
 // TestRepair_AfterUndo: after the undo of a format that reused the namespace, the journal repairs a segment from other
 // nodes only if a recovery is waiting.
 func TestRepair_AfterUndo(t *testing.T) {
 	c := newCluster(t, disk{file: one(6)}, disk{file: one(6)}, off)
-	a, format := c.all[0], formatRequest()
+	a, format := c.all[0], jt.FormatRequest()
 	format.Force = new(true)
-	must(t, a.Format(format))
+	jt.Must(t, a.Format(format))
 	k := a.Kept()[0]
-	must(t, a.Close())
-	d, err := jnserver.OpenDir(storage.Options{FS: a.mem, Root: journalRoot, Now: jnservertest.NewClock().Now}, fulldisk.ReserveSize{}, nil)
-	must(t, err)
-	must(t, errors.Join(d.Copies.UndoFormat(storage.FormatUndo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
-	writeTo(t, a.mem, openFile, wrongBit(one(6), 2))
+	jt.Must(t, a.Close())
+	d, err := jnserver.OpenDir(storage.Options{FS: a.mem, Root: jt.Root, Now: jt.NewClock().Now}, fulldisk.ReserveSize{}, nil)
+	jt.Must(t, err)
+	jt.Must(t, errors.Join(d.Copies.UndoFormat(storage.FormatUndo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
+	jt.WriteFile(t, a.mem, openFile, wrongBit(one(6), 2))
 	a.start()
-	wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a format was undone here")
+	jt.WantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a format was undone here")
 	if end := c.recover(); end != 6 {
 		t.Errorf("the recovery ends at txid %d%s", end, c.problems())
 	}

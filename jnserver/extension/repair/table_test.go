@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )
@@ -47,13 +48,13 @@ func copyStates() (all []copyState) {
 // history returns a segment whose edits are specific to the named writer. Like a real segment, it starts with an
 // operation that has no body.
 func history(last storage.TxID, writer string) []byte {
-	file := editlog.AppendHeader(nil, layout)
+	file := editlog.AppendHeader(nil, jt.Layout)
 	for tx := storage.TxID(1); tx <= last; tx++ {
 		body := fmt.Sprintf("%s writes %d", writer, tx)
 		if tx == 1 {
 			body = ""
 		}
-		file = append(file, frameWith(tx, body)...)
+		file = append(file, jt.FrameWith(tx, body)...)
 	}
 	return file
 }
