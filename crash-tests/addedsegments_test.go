@@ -32,7 +32,7 @@ type addedSegment struct {
 // if the journal does neither, or if a power cut would undo the decision.
 func (p addedSegment) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
 	t.Helper()
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	w, err := newWorld(mem)
 	must(t, err)
 	must(t, w.run(steps(oneFinal(), []step{setCommitted(19), start(20), write(20, 20, 21, small)})))

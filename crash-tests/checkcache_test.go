@@ -99,7 +99,7 @@ func (d *digest) directory(h *maphash.Hash, m *memfs.Mem, dir string) error {
 		writeInts(h, info.Mode())
 		if e.IsDir() {
 			err = d.directory(h, m, path.Join(dir, e.Name()))
-		} else if id, seen := d.ids[info.Sys()]; seen { // In vfs.Mem, Sys identifies the underlying file.
+		} else if id, seen := d.ids[info.Sys()]; seen { // In memfs.Mem, Sys identifies the underlying file.
 			writeInts(h, id)
 		} else {
 			d.ids[info.Sys()] = uint64(len(d.ids))

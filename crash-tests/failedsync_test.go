@@ -44,7 +44,7 @@ func exploreFailedSyncs(sc scenario, mu *syncSkipper, same *checkCache) (runs in
 func failSync(
 	sc scenario, i, n int, keep func() bool, mu *syncSkipper, same *checkCache, after func(*world, step) []func() error,
 ) (failed bool, err error) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	armed, count := false, 0
 	disk := &skipFS{m: mu, quiet: true}
 	behind := func() {} // called before each operation

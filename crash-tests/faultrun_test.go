@@ -24,7 +24,7 @@ type faultRun struct {
 }
 
 func newFaultRun(s scenario, n int, f fault, same *checkCache) *faultRun {
-	r := &faultRun{s: s, n: n, cache: same, mem: memfs.NewMem(), disk: &faultInjector{failAt: n, fault: f}}
+	r := &faultRun{s: s, n: n, cache: same, mem: memfs.New(), disk: &faultInjector{failAt: n, fault: f}}
 	// Pages lost in a failed sync may stay in the page cache, be evicted at the next access, or be evicted at random.
 	gone := rand.New(rand.NewPCG(seedOf(s.name+f.name), uint64(n)))
 	share := gone.IntN(3)

@@ -62,7 +62,7 @@ func TestEachHang(t *testing.T) {
 // that operation in hung, which it leaves unchanged if the call has fewer operations.
 func hangAt(t *testing.T, c hangCase, n int, watch *stopwatch, hung *memfs.Op) {
 	disk := newHangingDisk(journalRoot)
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	node, mine, others := setUpHangTest(t, mem, disk)
 	for _, f := range c.prepare {
 		must(t, f(mine))

@@ -15,6 +15,7 @@ import (
 	"gojn/hadooprpc/rpctest"
 	"gojn/internal/base/jmx"
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/servlet"
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -112,7 +113,7 @@ func newWiredNode(t testing.TB, fsys vfs.FS) *wiredNode {
 	n.web = servlet.NewHandler(servlet.Config{
 		Journals: nodeJournals{node},
 		Beans:    func() []jmx.Bean { return node.Beans(info) },
-		Health:   func() servlet.Health { return nodeHealth(node) },
+		Health:   func() health.Node { return nodeHealth(node) },
 	})
 	return n
 }
@@ -138,19 +139,8 @@ func (j nodeJournals) OpenSegment(
 	return journal.OpenSegment(first, inProgressOK)
 }
 
-func nodeHealth(node *jnserver.Node) servlet.Health {
-	h := servlet.Health{Ready: true}
-	for _, j := range node.Health() {
-		shown := servlet.JournalHealth{JournalID: j.JournalID, Formatted: j.Formatted}
-		if j.OpenError != nil {
-			shown.OpenError = j.OpenError.Error()
-		}
-		for _, b := range j.Bad {
-			shown.DamagedSegments = append(shown.DamagedSegments, servlet.DamagedSegment{Name: b.Name, Reason: b.Reason})
-		}
-		h.Journals = append(h.Journals, shown)
-	}
-	return h
+func nodeHealth(node *jnserver.Node) health.Node {
+	return health.Node{Ready: true, Journals: node.Health()}
 }
 
 // otherNode is a fake peer that serves a segment with transactions 4 to 10.

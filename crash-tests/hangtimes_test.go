@@ -62,7 +62,7 @@ func BenchmarkResponsesWhileDiskHangs(b *testing.B) {
 	var stages []stage
 	for _, hangs := range []bool{false, true} {
 		disk := newHangingDisk(journalRoot)
-		node, mine, others := setUpHangTest(b, memfs.NewMem(), disk)
+		node, mine, others := setUpHangTest(b, memfs.New(), disk)
 		s := stage{"the disk answers", node, node.dial(b, "ns1"), others}
 		if hangs {
 			s.name = "the disk hangs"

@@ -88,7 +88,7 @@ func newHistory(seed uint64) *history {
 }
 
 func (h *history) run() error {
-	h.mem = memfs.NewMem()
+	h.mem = memfs.New()
 	w, err := newWorld(h.disk())
 	if err != nil {
 		return err

@@ -151,7 +151,7 @@ func onSuccess(err error, do func()) error {
 // number of losses, indexed by the kind of power cut and then by the kind of loss.
 func countLosses(t *testing.T, on func(fs vfs.FS) journalCalls, wrap func(vfs.FS) vfs.FS) map[string]map[string]int {
 	t.Helper()
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	d, err := storage.Open(storage.Options{FS: mem, Root: javaRoot, LockOwner: "1@crash", Now: time.Now})
 	if err == nil {
 		err = errors.Join(d.Format(javaInfo, false), d.Close())

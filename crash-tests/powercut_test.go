@@ -101,7 +101,7 @@ func isMutating(op memfs.Op) bool {
 // setUp creates a world and runs the scenario's setup in it. The caller can set *hook to intercept later mutating
 // operations.
 func (e *explorer) setUp(s scenario) (mem *memfs.Mem, w *world, hook *func(memfs.Op) error, err error) {
-	mem = memfs.NewMem()
+	mem = memfs.New()
 	hook = new(func(memfs.Op) error)
 	disk := vfs.FS(mem)
 	if e.wrap != nil {

@@ -87,7 +87,7 @@ func (r *recorder) listOf(p *siteScenarios, m *syncSkipper) *[]*tracedScenario {
 }
 
 func (r *recorder) record(same *checkCache) error {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	running := false
 	w, err := newWorld(memfs.Inject(r.steps.wrap(mem), func(op memfs.Op) error {
 		if !running || !isMutating(op) {

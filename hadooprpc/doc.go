@@ -61,5 +61,4 @@
 //   - config.go defines the server's settings, and observer.go its hooks for metrics.
 //   - errors.go maps Go errors to Java exceptions.
 //   - meta.go implements ProtocolMetaInfoPB, which describes the registered protocols.
-//   - deprecated.go keeps former names for compatibility.
 package hadooprpc

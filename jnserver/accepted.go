@@ -1,18 +1,11 @@
 package jnserver
 
 import (
-	"time"
-
 	"gojn/hadooprpc"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )
-
-// A WriterCall records a call from the active NameNode, or from a NameNode that is becoming active.
-type WriterCall struct {
-	Client string // the caller's address, without the port
-	At     time.Time
-}
 
 // recordAccepted records a successful call for Health. It is not called for batches of edits, because the journal
 // itself records the time of the last write.
@@ -37,7 +30,7 @@ func (w *writerTracker) recordAccepted(jid string, c client, method string, req 
 	defer w.mu.Unlock()
 	s := w.forJournal(jid)
 	if _, ok := req.(writerRequest); ok || method == "newEpoch" {
-		s.lastCall = WriterCall{Client: c.host, At: now}
+		s.lastCall = health.WriterCall{Client: c.host, At: now}
 	}
 	switch method {
 	case "newEpoch":

@@ -15,7 +15,7 @@ import (
 // TestAudit: each call that can remove or replace edits or the promised epoch produces one audit record, even if it is
 // refused. Other calls produce none.
 func TestAudit(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(4, 6)))
+	cfg := newConfig(memfs.New(), jt.FetchBytes(jt.SegmentFile(4, 6)))
 	var records []jnserver.AuditRecord
 	cfg.Audit = func(r jnserver.AuditRecord) { records = append(records, r) }
 	c := nameNode(t, newClient(t, newNode(t, cfg)), "ns1")

@@ -18,7 +18,7 @@ import (
 func TestAwaitChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gates := map[string]chan struct{}{}
-		j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+		j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 			if gate := gates[op.Kind]; gate != nil {
 				<-gate
 			}

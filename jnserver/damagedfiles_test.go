@@ -92,7 +92,7 @@ func (f smallFile) try(t *testing.T, disk *memfs.Mem, content string) (value str
 	if content != missing && string(jt.ReadFile(t, mem, name)) != content {
 		t.Errorf("%s was refused and overwritten: %v", f.name, err)
 	}
-	if h := n.Health(); f.name != "paxos/4" && (len(h) != 1 || h[0].OpenError == nil) {
+	if h := n.Health(); f.name != "paxos/4" && (len(h) != 1 || h[0].OpenError == "") {
 		t.Errorf("%s was refused, and health is %+v", f.name, h)
 	}
 	jt.WriteFile(t, mem, name, good)
@@ -100,7 +100,7 @@ func (f smallFile) try(t *testing.T, disk *memfs.Mem, content string) (value str
 	jt.Must(t, err)
 	w.Epoch = 12
 	_, err = f.read(j, w)
-	if h := n.Health(); err != nil || len(h) != 1 || h[0].OpenError != nil {
+	if h := n.Health(); err != nil || len(h) != 1 || h[0].OpenError != "" {
 		t.Errorf("%s was repaired: %v, health %+v", f.name, err, h)
 	}
 	return ""

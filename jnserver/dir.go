@@ -1,17 +1,3 @@
-// Package extension opens a journal's directory together with the features that the Java JournalNode lacks. Each
-// feature is a subpackage:
-//
-//	adopt       handles files that an operator copies into a running node's directory
-//	fetch       downloads missing segments from other nodes
-//	formatcopy  keeps a copy of the journal that a format replaces
-//	fulldisk    rations the last free space on a disk
-//	inspect     detects disk and file problems before they cause an RPC to fail
-//	offline     modifies the directory of a stopped node
-//	repair      repairs damaged segments from other nodes' copies
-//
-// The core (internal/core) imports none of these packages. It calls them through storage.Extensions and
-// journal.Extensions, and they call the core through storage.Access and journal.Access.
-
 package jnserver
 
 import (

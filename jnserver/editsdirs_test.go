@@ -25,7 +25,7 @@ func TestNameserviceDirectories(t *testing.T) {
 		"given wins over existing":    {"/dir-b/ns1", "a", "/dir-a/ns1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			if c.existing != "" {
 				jnservertest.CopyFixture(t, mem, "3.4.2", c.existing+"/current")
 			}
@@ -47,7 +47,7 @@ func TestNameserviceDirectories(t *testing.T) {
 // TestFound: a journal is opened at startup only if its location is unambiguous. If its nameservice now has a different
 // directory, or it exists in two, it stays closed until a call specifies the nameservice (Java JournalNode.getLogDir).
 func TestFound(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	for _, dir := range []string{
 		jt.EditsDir + "/moved", "/new/moved", // also where it was before
 		jt.EditsDir + "/fresh", // its own directory has nothing yet
@@ -99,7 +99,7 @@ func TestFound(t *testing.T) {
 // TestFound_WithoutVersion: a journal that lost its VERSION is opened at the start, so that Health reports it before a
 // client asks.
 func TestFound_WithoutVersion(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/ns1/current")
 	jt.Must(t, mem.Remove(jt.EditsDir+"/ns1/current/VERSION"))
 	jt.Must(t, mem.MkdirAll(jt.EditsDir+"/other/current", 0o700))
@@ -110,14 +110,14 @@ func TestFound_WithoutVersion(t *testing.T) {
 		t.Fatalf("found %v, want ns1", found)
 	}
 	jt.Must(t, n.OpenFound(found[0]))
-	if h := n.Health(); len(h) != 1 || h[0].OpenError == nil || !strings.Contains(h[0].OpenError.Error(), "VERSION") {
+	if h := n.Health(); len(h) != 1 || h[0].OpenError == "" || !strings.Contains(h[0].OpenError, "VERSION") {
 		t.Errorf("health %+v does not name the missing VERSION", h)
 	}
 }
 
 // TestOpenFoundLooksAtItsOwnDiskOnly: a hung disk does not block a journal that was found on another disk.
 func TestOpenFoundLooksAtItsOwnDiskOnly(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jnservertest.CopyFixture(t, mem, "3.4.2", "/good/ns2/current")
 	var touched []memfs.Op
 	cfg := newConfig(memfs.Inject(mem, func(op memfs.Op) error {

@@ -14,7 +14,7 @@ import (
 // TestFormatCopyIsFreedForAnotherJournal: the backup copy made by formatting one journal is deleted when another
 // journal needs the space.
 func TestFormatCopyIsFreedForAnotherJournal(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	n := newNode(t, newConfig(mem, jt.NoFetch))
 	var journals []*jnserver.Journal
 	for _, jid := range []string{"ns1", "ns2"} {

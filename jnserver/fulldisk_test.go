@@ -31,7 +31,7 @@ type smallDisk struct {
 
 func newSmallDisk(t *testing.T, short error) *smallDisk {
 	t.Helper()
-	n := &smallDisk{t: t, mem: memfs.NewMem()}
+	n := &smallDisk{t: t, mem: memfs.New()}
 	jt.Must(t, n.mem.MkdirAll(jt.EditsDir, 0o755))
 	n.mem.SetSpace(6<<20, 10_000, short)
 	n.env = jnservertest.NewEnv(n.mem, jt.NoFetch)

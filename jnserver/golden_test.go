@@ -24,7 +24,7 @@ func callHex(t *testing.T, client *hadooprpc.Client, method string, req proto.Me
 // TestGoldenResponses: responses are encoded exactly as by Java's protobuf. Fields are in numeric order, required
 // fields are always present, and an unknown committed txid is -12345 as a ten-byte varint.
 func TestGoldenResponses(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(1, 3))))
+	n := newNode(t, newConfig(memfs.New(), jt.FetchBytes(jt.SegmentFile(1, 3))))
 	client := newClient(t, n)
 	c := nameNode(t, client, "ns1")
 	// 1a 16 "http://localhost:21111" is fromURL, 10 f7a401 the port 21111

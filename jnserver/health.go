@@ -4,79 +4,36 @@ import (
 	"cmp"
 	"path"
 	"slices"
-	"time"
 
 	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
-// JournalHealth is the state of one journal for health checks.
-type JournalHealth struct {
-	JournalID string
-	Formatted bool
-	// Unused is set if the configuration names only other journals and no NameNode has requested this journal since
-	// startup. The faults of an unused journal do not make the node unhealthy.
-	Unused bool
-	// Faults lists the errors and bad segments of the fields below, classified by kind.
-	Faults fault.List
-	// OpenError is non-nil if the journal or one of its metadata files cannot be read.
-	OpenError error
-	// Bad lists the segments whose local copy is corrupt, missing, or otherwise untrustworthy.
-	Bad []journal.BadSegment
-	// Newest describes the newest segment if its file was removed, replaced, or truncated while the node was running.
-	// The segment then also appears in Bad. Otherwise Newest.Name is empty.
-	Newest journal.BadSegment
-	// VoteError is non-nil if this node refuses to take part in failovers, that is, in newEpoch and recovery.
-	VoteError error
-	// Space describes the free disk space. Space.Problem is nil if there is enough.
-	Space journal.Space
-	// DiskError is non-nil if the disk hangs, or rejects writes for a reason other than lack of space.
-	DiskError error
-	// PurgeOverdue is set if the journal has held more edits than NameNodes retain by default for over two days, and
-	// this process has received no purge request in the last two days.
-	PurgeOverdue bool
-	// Participation indicates whether the active NameNode is writing to this node. A node that receives no edits is not
-	// necessarily faulty, because the NameNode tries it again at the next roll.
-	Participation Participation
-	// WriterError is non-nil if the node refused a NameNode's attempt to write for a reason that an operator must fix.
-	// It becomes nil again when the cause is gone.
-	WriterError error
-	// Refused lists up to 16 recent causes of refused calls, oldest first.
-	Refused []Refusal
-	// RefusedCalls is the number of refusals recorded since startup.
-	RefusedCalls int64
-	// Promised is the last promised epoch, even if it was promised before startup, since its NameNode may still be
-	// active. It is zero if no epoch was promised, or if the journal is closed and has no in-progress segment.
-	Promised storage.Epoch
-	// Writer is the address, without the port, of the NameNode that most recently obtained an epoch or started a
-	// segment. It is empty if no NameNode has done so since startup.
-	Writer string
-	// LastCall is the most recent successful call from an active NameNode, or zero if there has been none since
-	// startup.
-	LastCall WriterCall
-	// OldestTxID is the first txid of the oldest segment, or zero if there are no segments.
-	OldestTxID storage.TxID
-	// LastPurge is the time of the last successful purgeLogs call, even if it removed nothing. It is zero if there has
-	// been none since startup.
-	LastPurge time.Time
-	// AskedForPurged lists the requests of NameNodes that need edits older than OldestTxID.
-	AskedForPurged []PurgedRequest
-
-	root   string // the journal's directory, "" if it is not known yet
-	denied error  // non-nil if the node may not read a finalized segment
+// problems collects the errors of a journal. Unlike their texts in health.Journal, they still carry their kinds of fault.
+type problems struct {
+	open   error // the journal or one of its metadata files cannot be read
+	disk   error // the disk hangs, or rejects writes for a reason other than lack of space
+	space  error
+	writer error // a NameNode was refused for a reason that an operator must fix
+	vote   error
+	denied error // the node may not read a finalized segment
+	// bad lists the segments whose local copy is corrupt, missing, or otherwise untrustworthy.
+	bad []journal.BadSegment
 }
 
 // Health returns the health of the node's journals, sorted by ID. It covers journals that are open, that failed to
 // open, that are in Config.Named, or that were left closed at startup because they are not in Config.Named. Health
 // never blocks on disk I/O or on a running write.
-func (n *Node) Health() []JournalHealth {
+func (n *Node) Health() []health.Journal {
 	byID := n.closedJournalsHealth()
 	for _, jid := range n.cfg.Named {
-		byID[jid] = JournalHealth{}
+		byID[jid] = health.Journal{}
 	}
+	found := make(map[string]problems)
 	for jid, err := range n.Failed() {
-		byID[jid] = JournalHealth{OpenError: readFault(err, n.rootOf(jid))}
+		byID[jid] = health.Journal{}
+		found[jid] = problems{open: readFault(err, n.rootOf(jid))}
 	}
 	notOpen := n.foundIDs()
 	open := make(map[string]*Journal)
@@ -84,65 +41,87 @@ func (n *Node) Health() []JournalHealth {
 	for _, j := range n.allJournals() {
 		s := j.Snapshot()
 		open[j.ID()] = j
-		byID[j.ID()] = JournalHealth{
+		byID[j.ID()] = health.Journal{
 			Formatted:  s.Formatted(),
-			OpenError:  readFault(cmp.Or(s.Problem, s.Suspicion, s.EpochErr, s.CommittedErr), s.Root),
-			Bad:        s.Bad,
-			VoteError:  j.VoteError(),
-			Space:      s.Space,
+			Space:      SpaceHealth(s.Space),
 			Promised:   max(s.Promised, s.Writer),
 			OldestTxID: oldestTxID(s),
-			root:       s.Root,
+			Directory:  s.Root,
+		}
+		found[j.ID()] = problems{
+			open:  readFault(cmp.Or(s.Problem, s.Suspicion, s.EpochErr, s.CommittedErr), s.Root),
+			space: s.Space.Problem,
+			vote:  j.VoteError(),
+			bad:   s.Bad,
 		}
 		notOpen = slices.DeleteFunc(notOpen, func(jid string) bool { return jid == j.ID() })
 	}
-	var list []JournalHealth
+	var list []health.Journal
 	for _, jid := range sortedKeys(byID) {
-		h := byID[jid]
+		h, p := byID[jid], found[jid]
 		h.JournalID = jid
 		h.Unused = n.isUnnamed(jid)
-		if h.root == "" {
-			h.root = n.rootOf(jid)
+		if h.Directory == "" {
+			h.Directory = n.rootOf(jid)
 		}
-		n.writers.addTo(&h, open[jid])
-		h.Faults = h.faults(open[jid])
+		n.writers.addTo(&h, &p, open[jid])
+		p.addTo(&h, open[jid])
 		switch {
-		case h.Participation.Writing:
-		case h.OpenError != nil:
-			h.Participation.Reason = "the journal cannot be read: " + h.OpenError.Error()
+		case h.Writing:
+		case h.OpenError != "":
+			h.NotWriting = "the journal cannot be read: " + h.OpenError
 		case slices.Contains(notOpen, jid) && h.Unused:
-			h.Participation.Reason = "the journal is not in the configuration, and no NameNode has requested it"
+			h.NotWriting = "the journal is not in the configuration, and no NameNode has requested it"
 		case slices.Contains(notOpen, jid):
-			h.Participation.Reason = "the journal exists on disk but is not open yet"
+			h.NotWriting = "the journal exists on disk but is not open yet"
 		case !h.Formatted:
-			h.Participation.Reason = "the journal is not formatted on this node"
+			h.NotWriting = "the journal is not formatted on this node"
 		}
 		list = append(list, h)
 	}
 	return list
 }
 
-// faults classifies the errors and bad segments in h and returns them sorted. j is nil if the journal is not open.
-func (h JournalHealth) faults(j *Journal) (list fault.List) {
-	list = list.With(fault.DiskFails, h.DiskError)
-	list = list.With(fault.DiskFull, h.Space.Problem)
-	list = list.With(fault.Unreadable, h.OpenError)
-	list = list.With(fault.RefusedWriter, h.WriterError)
-	list = list.With(fault.Wiped, h.VoteError)
-	list = list.With(fault.SegmentDenied, h.denied)
-	for _, b := range h.Bad {
+// addTo describes the problems in h, and classifies them in h.Faults. j is nil if the journal is not open.
+func (p problems) addTo(h *health.Journal, j *Journal) {
+	h.DiskError = h.AddFault(fault.DiskFails, p.disk)
+	h.SpaceError = h.AddFault(fault.DiskFull, p.space)
+	h.OpenError = h.AddFault(fault.Unreadable, p.open)
+	h.WriterError = h.AddFault(fault.RefusedWriter, p.writer)
+	h.VoteError = h.AddFault(fault.Wiped, p.vote)
+	h.AddFault(fault.SegmentDenied, p.denied)
+	for _, b := range p.bad {
 		kind := fault.Damaged
 		segs := j.Snapshot().Segments
 		switch {
-		case b.Name == h.Newest.Name && h.Participation.Writing:
+		case b.Name == h.Newest.Name && h.Writing:
 			kind = fault.OpenSegmentCut
 		case len(segs) > 0 && segs[len(segs)-1].InProgress && segs[len(segs)-1].Name == b.Name:
 			kind = fault.OpenDamaged
 		}
-		list = append(list, fault.Fault{Kind: kind, Text: b.Name + ": " + b.Why()})
+		h.Faults = append(h.Faults, fault.Fault{Kind: kind, Text: b.Name + ": " + b.Why()})
+		h.DamagedSegments = append(h.DamagedSegments, damagedSegment(b))
 	}
-	slices.SortStableFunc(list, fault.Compare)
-	return list
+	slices.SortStableFunc(h.Faults, fault.Compare)
+}
+
+func damagedSegment(b journal.BadSegment) health.DamagedSegment {
+	return health.DamagedSegment{Name: b.Name, Reason: b.Why(), RepairFailed: b.NotRepaired != nil}
+}
+
+// SpaceHealth describes the capacity of a journal's file system. It returns nil if that has not been measured.
+func SpaceHealth(s journal.Space) *health.Space {
+	if s.AsOf.IsZero() {
+		return nil
+	}
+	return &health.Space{
+		FreeBytes:    s.Free.FreeBytes,
+		TotalBytes:   s.Free.TotalBytes,
+		FreeInodes:   s.Free.FreeInodes,
+		TotalInodes:  s.Free.TotalInodes,
+		ReserveBytes: s.Reserve.Left,
+		AsOf:         s.AsOf,
+	}
 }
 
 // rootOf returns the directory of a journal that is not open, or "" if the directory depends on which nameservice the

@@ -15,7 +15,7 @@ import (
 // TestHealthOfAFullDisk: a full disk affects only the journal on that disk, and Health does no disk I/O.
 func TestHealthOfAFullDisk(t *testing.T) {
 	full, hang := false, false
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jt.Must(t, mem.MkdirAll("/data/2", 0o755))
 	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
 	cfg := newConfig(memfs.Inject(mem, func(op memfs.Op) error {
@@ -51,7 +51,7 @@ func TestHealthOfAFullDisk(t *testing.T) {
 	hang = true
 	health := n.Health()
 	hang = false
-	if len(health) != 2 || health[0].Space.Problem == nil || health[1].Space.Problem != nil {
+	if len(health) != 2 || health[0].SpaceError == "" || health[1].SpaceError != "" {
 		t.Errorf("%+v", health)
 	}
 }

@@ -14,7 +14,7 @@ import (
 // TestJournalsStatus: JournalsStatus is a JSON string with quoted booleans. It lists the journals on disk from startup
 // and, unlike in Java, omits directories that are not journals.
 func TestJournalsStatus(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/ns1/current")
 	jnservertest.CopyFixture(t, mem, "3.4.2", "/other/ns2/current")
 	jt.Must(t, mem.MkdirAll(jt.EditsDir+"/lost+found", 0o755))

@@ -10,6 +10,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/fault"
 	"gojn/jnserver/extension/inspect"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/smallfile"
@@ -84,29 +85,29 @@ func (n *Node) Inspect(j *Journal, start func(task func())) (done <-chan struct{
 	return running, began
 }
 
-// addTo adds the findings to h. The op argument names the call that is running in the journal, or is empty if the
+// addTo adds the findings to h and found. The op argument names the call that is running in the journal, or is empty if the
 // journal is idle.
-func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, now time.Time) {
-	h.Newest = in.Newest
-	if err := inspect.Denied(in.Findings); err != nil {
-		h.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct the file's owner or permissions", err)
+func (in *inspection) addTo(h *health.Journal, found *problems, s *journal.Snapshot, op string, now time.Time) {
+	h.Newest = damagedSegment(in.Newest)
+	if err := in.Denied; err != nil {
+		found.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct the file's owner or permissions", err)
 	}
 	elapsed := now.Sub(in.began)
 	if in.running != nil && elapsed >= in.hangTimeout(op) {
-		h.DiskError = fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not responded for %s", s.Root,
+		found.disk = fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not responded for %s", s.Root,
 			elapsed.Truncate(time.Second)).WithRemedy(s.Root)
 	} else if in.Disk != nil {
-		h.DiskError = fault.DiskFails.Errorf("%s cannot be written: %w. "+
+		found.disk = fault.DiskFails.Errorf("%s cannot be written: %w. "+
 			"Check the mount and the directory's owner and permissions, or replace the disk", s.Root, in.Disk)
 	}
-	h.OpenError = cmp.Or(h.OpenError, readFault(in.SmallFiles, s.Root))
+	found.open = cmp.Or(found.open, readFault(in.SmallFiles, s.Root))
 	isNewest := func(b journal.BadSegment) bool { return b.First == in.Newest.First }
-	if in.Newest.Name != "" && !slices.ContainsFunc(h.Bad, isNewest) {
-		h.Bad = append(slices.Clip(h.Bad), in.Newest)
+	if in.Newest.Name != "" && !slices.ContainsFunc(found.bad, isNewest) {
+		found.bad = append(slices.Clip(found.bad), in.Newest)
 	}
 	for _, d := range s.Disputes {
 		disputed := journal.BadSegment{First: d.First, Name: d.Name, Reason: d.Reason, Trust: journal.Damaged}
-		h.Bad = append(slices.Clip(h.Bad), disputed)
+		found.bad = append(slices.Clip(found.bad), disputed)
 	}
 	longOversized := !in.Surplus.IsZero() && now.Sub(in.Surplus) > inspect.PurgeOverdueAfter
 	h.PurgeOverdue = longOversized && now.Sub(h.LastPurge) > inspect.PurgeOverdueAfter
@@ -165,8 +166,8 @@ func (r *removedSegments) add(vanished, present []storage.Segment) {
 }
 
 // addTo removes from r the segments that have been restored or purged, and summarizes the rest in a single entry of
-// h.Bad.
-func (r *removedSegments) addTo(h *JournalHealth, s *journal.Snapshot) {
+// found.bad.
+func (r *removedSegments) addTo(found *problems, s *journal.Snapshot) {
 	*r = slices.DeleteFunc(*r, func(gone storage.Segment) bool {
 		i, found := slices.BinarySearchFunc(s.Segments, gone.First, func(o storage.Segment, tx storage.TxID) int {
 			return cmp.Compare(o.First, tx)
@@ -183,6 +184,6 @@ func (r *removedSegments) addTo(h *JournalHealth, s *journal.Snapshot) {
 	if len(*r) > 1 {
 		reason += fmt.Sprintf("; other segments also missing: %d", len(*r)-1)
 	}
-	others := slices.DeleteFunc(slices.Clone(h.Bad), func(b journal.BadSegment) bool { return b.Name == last.Name })
-	h.Bad = append(others, journal.BadSegment{First: last.First, Name: last.Name, Reason: reason, Trust: journal.Missing})
+	others := slices.DeleteFunc(slices.Clone(found.bad), func(b journal.BadSegment) bool { return b.Name == last.Name })
+	found.bad = append(others, journal.BadSegment{First: last.First, Name: last.Name, Reason: reason, Trust: journal.Missing})
 }

@@ -9,7 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gojn/internal/fault"
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journal/journaltest"
@@ -29,7 +31,7 @@ func newFormattedNode(t *testing.T, fsys vfs.FS) (*jnserver.Node, *jnserver.Jour
 	return n, j
 }
 
-func healthAfterInspection(n *jnserver.Node, j *jnserver.Journal, d time.Duration) jnserver.JournalHealth {
+func healthAfterInspection(n *jnserver.Node, j *jnserver.Journal, d time.Duration) health.Journal {
 	n.Inspect(j, func(task func()) { go task() })
 	time.Sleep(d)
 	synctest.Wait()
@@ -56,7 +58,7 @@ func TestInspect_DiskHangs(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var frozen atomic.Bool
 			thawed := make(chan struct{})
-			n, j := newFormattedNode(t, memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+			n, j := newFormattedNode(t, memfs.Inject(memfs.New(), func(op memfs.Op) error {
 				if frozen.Load() && slices.Contains(strings.Fields(hangs), op.Kind) {
 					<-thawed
 				}
@@ -70,15 +72,15 @@ func TestInspect_DiskHangs(t *testing.T) {
 				go func() { _ = c.call(j) }()
 				synctest.Wait()
 			}
-			if err := healthAfterInspection(n, j, c.after-time.Second).DiskError; err != nil {
-				t.Errorf("%s is slow: %v", hangs, err)
+			if text := healthAfterInspection(n, j, c.after-time.Second).DiskError; text != "" {
+				t.Errorf("%s is slow: %v", hangs, text)
 			}
-			if err := healthAfterInspection(n, j, time.Second).DiskError; err == nil || !strings.Contains(err.Error(), jt.EditsDir+"/ns1 hangs") {
-				t.Errorf("%s hangs: %v", hangs, err)
+			if text := healthAfterInspection(n, j, time.Second).DiskError; !strings.Contains(text, jt.EditsDir+"/ns1 hangs") {
+				t.Errorf("%s hangs: %v", hangs, text)
 			}
 			close(thawed)
-			if err := healthAfterInspection(n, j, 0).DiskError; err != nil {
-				t.Errorf("%s has ended: %v", hangs, err)
+			if text := healthAfterInspection(n, j, 0).DiskError; text != "" {
+				t.Errorf("%s has ended: %v", hangs, text)
 			}
 		})
 	}
@@ -89,7 +91,7 @@ func TestInspect_DiskHangs(t *testing.T) {
 func TestInspect_Quota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var quota atomic.Bool
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		n, j := newFormattedNode(t, memfs.Inject(mem, func(op memfs.Op) error {
 			if quota.Load() && op.Kind == "writeat" {
 				return syscall.EDQUOT
@@ -97,12 +99,16 @@ func TestInspect_Quota(t *testing.T) {
 			return nil
 		}))
 		quota.Store(true)
-		if startFirstSegment(j) == nil || !healthAfterInspection(n, j, time.Minute).Space.Full() || !healthAfterInspection(n, j, time.Minute).Space.Full() {
+		staysFull := func() bool {
+			_, full := healthAfterInspection(n, j, time.Minute).Faults.Find(fault.DiskFull)
+			return full
+		}
+		if startFirstSegment(j) == nil || !staysFull() || !staysFull() {
 			t.Fatal("not full")
 		}
 		quota.Store(false)
-		if err := healthAfterInspection(n, j, 0).Space.Problem; err != nil {
-			t.Error(err)
+		if text := healthAfterInspection(n, j, 0).SpaceError; text != "" {
+			t.Error(text)
 		}
 		if _, err := mem.Stat(jt.EditsDir + "/ns1/current/gojn.trial"); err == nil {
 			t.Error("the trial's file is left")
@@ -118,7 +124,7 @@ func TestInspect_PurgeOverdue(t *testing.T) {
 		overdue        bool
 	}{{10_100, 2, false}, {10_600, 2, true}, {4, 900_000, false}, {7, 900_000, true}, {1, 9_000_000, false}} {
 		synctest.Test(t, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			mem.SetClock(time.Now)
 			n, _ := newFormattedNode(t, mem)
 			jt.Must(t, n.Close())

@@ -1,7 +1,3 @@
-// Package journal assembles one journal of a JournalNode from the core (jnserver/journal), which implements the
-// NameNode's RPCs, and gojn's extensions (jnserver). It only connects the two, and its tests check how they
-// work together.
-
 package jnserver
 
 import (

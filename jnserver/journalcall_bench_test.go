@@ -27,7 +27,7 @@ import (
 // BenchmarkJournalCall measures a journal call with 150 bytes of edits, from decoding the request to writing the
 // response, without network or disk I/O.
 func BenchmarkJournalCall(b *testing.B) {
-	disk := &discardFS{FS: memfs.NewMem()}
+	disk := &discardFS{FS: memfs.New()}
 	cfg := newConfig(disk, jt.NoFetch)
 	cfg.Clock = wallClock{}
 	n := newNode(b, cfg)

@@ -18,7 +18,7 @@ import (
 // TestGetJournaledEditsDuringWrites: clients that call getJournaledEdits during writes receive exactly the edits that
 // were written. The test is mainly for the race detector.
 func TestGetJournaledEditsDuringWrites(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+	cfg := newConfig(memfs.New(), jt.NoFetch)
 	cfg.EditsCache = 20_000
 	n := newNode(t, cfg)
 	c := nameNode(t, newClient(t, n), "ns1")
@@ -86,7 +86,7 @@ func TestManifestOfAFailedDisk(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var failed atomic.Bool
-			c := nameNode(t, newClient(t, newNode(t, newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+			c := nameNode(t, newClient(t, newNode(t, newConfig(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 				if failed.Load() && slices.Contains(tc.fails, op.Kind) {
 					return tc.err
 				}

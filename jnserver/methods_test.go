@@ -26,7 +26,7 @@ import (
 // TestQueues: modifications, reads from memory, and reads from disk use separate queues, and JournalOf extracts the
 // journal ID from each queue key.
 func TestQueues(t *testing.T) {
-	methods := newNode(t, newConfig(memfs.NewMem(), nil)).Protocols()[0].Methods
+	methods := newNode(t, newConfig(memfs.New(), nil)).Protocols()[0].Methods
 	jid := &pb.JournalIdProto{Identifier: proto.String("ns1")}
 	queues := make(map[string]string)
 	for method, request := range map[string]proto.Message{
@@ -56,7 +56,7 @@ func TestQueriesWhileADiskHangs(t *testing.T) {
 
 func testQueriesWhileCallHangs(t *testing.T, hangs string) {
 	g := jt.NewGate()
-	cfg := newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	cfg := newConfig(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if strings.HasPrefix(op.Kind, "sync") && strings.HasPrefix(op.Path, jt.Root) {
 			g.Pass()
 		}
@@ -118,7 +118,7 @@ func testQueriesWhileCallHangs(t *testing.T, hangs string) {
 // TestStaleSegmentIsNotListed: a NameNode's manifest omits an in-progress segment that a later writer has superseded,
 // because the NameNode would read it up to the later writer's committed txid. Commands still see the segment.
 func TestStaleSegmentIsNotListed(t *testing.T) {
-	connect := newConnector(t, newNode(t, newConfig(memfs.NewMem(), jt.NoFetch)))
+	connect := newConnector(t, newNode(t, newConfig(memfs.New(), jt.NoFetch)))
 	c := connect(nil)
 	c.format(false, nil)
 	c.newEpoch(1, nil)
@@ -144,7 +144,7 @@ func TestMethodTable(t *testing.T) {
 			"doFinalize canRollBack doRollback getJournalCTime",
 		jnserver.InterQJournalProtocol: "getEditLogManifestFromJournal getStorageInfo",
 	}
-	protocols := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch)).Protocols()
+	protocols := newNode(t, newConfig(memfs.New(), jt.NoFetch)).Protocols()
 	if len(protocols) != len(want) {
 		t.Fatalf("%d protocols", len(protocols))
 	}
@@ -165,7 +165,7 @@ func TestMethodTable(t *testing.T) {
 // processes identify the responding process, and responses to Java clients have no extra fields.
 func TestRejectSelfCalls(t *testing.T) {
 	own, other := []byte("gojn-own-process"), []byte("gojn-another-one")
-	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+	cfg := newConfig(memfs.New(), jt.NoFetch)
 	cfg.Process = own
 	n := newNode(t, cfg)
 	ask := func(protocol string, id []byte, method string, req, resp proto.Message) error {
@@ -213,7 +213,7 @@ func TestRejectSelfCalls(t *testing.T) {
 // TestInterQJournalProtocol: getStorageInfo for an unformatted journal returns the same bytes as Hadoop 3.5.0, and
 // getEditLogManifestFromJournal behaves like getEditLogManifest.
 func TestInterQJournalProtocol(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
+	n := newNode(t, newConfig(memfs.New(), jt.NoFetch))
 	s := &hadooprpc.Server{}
 	for _, p := range n.Protocols() {
 		s.Register(p)
@@ -259,7 +259,7 @@ func TestOneConnectionWhileADiskHangs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := jt.NewGate()
-			n := newNode(t, newConfig(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+			n := newNode(t, newConfig(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 				if strings.HasPrefix(op.Path, jt.Root) && op.Kind != "stat" && op.Kind != "open" && op.Kind != "close" {
 					g.Pass() // what writes, syncs or changes names
 				}

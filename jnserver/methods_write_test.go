@@ -16,7 +16,7 @@ import (
 // TestBadTransactionCounts: a number of transactions that is negative in Java, or reaches beyond the last txid, is
 // refused and changes nothing.
 func TestBadTransactionCounts(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
+	n := newNode(t, newConfig(memfs.New(), jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1)
 	const refused = "FAIL java.lang.IllegalArgumentException Bad number of transactions"
@@ -62,7 +62,7 @@ func (f writeSpyFile) WriteAt(p []byte, off int64) (int, error) {
 // TestWriteDoesNotCopy: a batch goes to the file in one write from the memory in which it was received.
 func TestWriteDoesNotCopy(t *testing.T) {
 	var wrote [][]byte
-	fsys := writeSpyFS{memfs.NewMem(), func(p []byte) { wrote = append(wrote, p) }}
+	fsys := writeSpyFS{memfs.New(), func(p []byte) { wrote = append(wrote, p) }}
 	j, w := jnservertest.Written(t, jnservertest.NewEnv(fsys, jt.NoFetch))
 	b := jt.Writes(4, 9, 30000)
 	if len(b.Records) >= 1<<20 {
@@ -105,7 +105,7 @@ func TestFormatOfWipedNode(t *testing.T) {
 		{"all are to be formatted", &jt.Peers{Highest: 7, Promised: errors.New("jn2 has promised 7")}, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+			cfg := newConfig(memfs.New(), jt.NoFetch)
 			cfg.Peers = c.peers
 			n := newNode(t, cfg)
 			client := nameNode(t, newClient(t, n), "ns1")

@@ -9,6 +9,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/jmx"
 	"gojn/jnserver/editscache"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 )
 
@@ -176,28 +177,24 @@ func CurrentLagTxns(s *journal.Snapshot) int64 {
 
 // WriterBeans returns a bean Hadoop:service=JournalNode,name=JournalNodeWriter-<jid> for each journal. The Java
 // JournalNode has no such beans.
-func WriterBeans(journals []JournalHealth) []jmx.Bean {
+func WriterBeans(journals []health.Journal) []jmx.Bean {
 	var beans []jmx.Bean
 	for _, h := range journals {
 		var since int64
-		var problem string
-		if h.Participation.Writing {
-			since = h.Participation.Since.UnixMilli()
-		}
-		if h.WriterError != nil {
-			problem = h.WriterError.Error()
+		if h.Writing {
+			since = h.WritingSince.UnixMilli()
 		}
 		name := "JournalNodeWriter-" + h.JournalID
 		beans = append(beans, jmx.Bean{
 			Name: "Hadoop:service=JournalNode,name=" + name, ModelerType: name,
 			Attrs: []jmx.Attr{
-				{Name: "Writing", Value: h.Participation.Writing},
-				{Name: "WritingSegment", Value: int64(h.Participation.First)},
+				{Name: "Writing", Value: h.Writing},
+				{Name: "WritingSegment", Value: int64(h.OpenSegment())},
 				{Name: "WritingSinceTimestamp", Value: since},
-				{Name: "NotWriting", Value: h.Participation.Reason},
-				{Name: "WriterError", Value: problem},
+				{Name: "NotWriting", Value: h.NotWriting},
+				{Name: "WriterError", Value: h.WriterError},
 				{Name: "CallsRefused", Value: h.RefusedCalls},
-				{Name: "Directory", Value: h.root},
+				{Name: "Directory", Value: h.Directory},
 			},
 		})
 	}

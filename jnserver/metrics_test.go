@@ -61,7 +61,7 @@ func parseBeans(t *testing.T, text []byte) map[string]*orderedBean {
 // counts after the same calls.
 func TestBeansLikeJava(t *testing.T) {
 	java := capturedBeans(t)
-	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+	cfg := newConfig(memfs.New(), jt.NoFetch)
 	cfg.EditsCache = 1 << 20
 	now := cfg.Clock.(*jt.Clock)
 	n := newNode(t, cfg)
@@ -143,7 +143,7 @@ func TestBeansLikeJava(t *testing.T) {
 // TestJournalGauges: an unformatted journal reports its epochs as -1, and a journal that missed edits reports its lag
 // (Java Journal.getCurrentLagTxns).
 func TestJournalGauges(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jt.Must(t, mem.MkdirAll(jt.EditsDir+"/empty/current", 0o755))
 	n := newNode(t, newConfig(mem, jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")

@@ -33,7 +33,7 @@ func TestReadersNeverWait(t *testing.T) {
 				g.Pass()
 				return jt.FetchBytes(jt.SegmentFile(4, 9))(ctx, url, dst)
 			})
-			fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+			fsys := memfs.Inject(memfs.New(), func(op memfs.Op) error {
 				if name == "write" && op.Kind == "syncdata" && strings.HasPrefix(op.Path, jt.Root) {
 					g.Pass()
 				}
@@ -101,7 +101,7 @@ func TestReadersNeverWait(t *testing.T) {
 
 // TestManifestDuringWrites: during writes, a manifest lists only transactions that can be read from the segment file.
 func TestManifestDuringWrites(t *testing.T) {
-	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.New(), jt.NoFetch))
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 {
@@ -147,7 +147,7 @@ func TestManifestDuringWrites(t *testing.T) {
 // TestNodeClose: Close closes all journals, including one that is being opened, releases the locks, and refuses later
 // calls.
 func TestNodeClose(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	for _, jid := range []string{"ns1", "ns2", "ns3"} {
 		jnservertest.CopyFixture(t, mem, "3.4.2", jt.EditsDir+"/"+jid+"/current")
 	}
@@ -189,7 +189,7 @@ func TestNodeClose(t *testing.T) {
 
 // TestConcurrentJournals: several clients can use several journals concurrently.
 func TestConcurrentJournals(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
+	n := newNode(t, newConfig(memfs.New(), jt.NoFetch))
 	client := newClient(t, n)
 	var clients sync.WaitGroup
 	for i := range 6 {

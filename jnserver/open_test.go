@@ -18,7 +18,7 @@ import (
 
 // TestOpenedOnce: concurrent first calls for a journal open it only once.
 func TestOpenedOnce(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jnservertest.CopyFixture(t, mem, "3.4.2", jt.Root+"/current")
 	g := jt.NewGate()
 	var locks atomic.Int64
@@ -61,7 +61,7 @@ func TestOpenedOnce(t *testing.T) {
 
 // TestUnknownJournals: calls for nonexistent journals create no files and register no journals or beans.
 func TestUnknownJournals(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
 	cfg := newConfig(mem, jt.NoFetch)
 	cfg.EditsCache = 1 << 20
@@ -115,7 +115,7 @@ func TestUnknownJournals(t *testing.T) {
 // TestRefusedFormatDuringAnotherFormat: a refused format does not unregister its journal while another format of that
 // journal is running, which would leak the directory lock.
 func TestRefusedFormatDuringAnotherFormat(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	refused, goOn := make(chan struct{}), make(chan struct{})       // the first format was refused; it may end
 	inFormat, forgotten := make(chan struct{}), make(chan struct{}) // the second one is in the disk; it may go on
 	block := false
@@ -168,7 +168,7 @@ func TestRefusedFormatDuringAnotherFormat(t *testing.T) {
 // TestFailedJournals: if a journal cannot be opened, every call and Health report the reason until the journal is
 // repaired or removed.
 func TestFailedJournals(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	n := newNode(t, newConfig(mem, jt.NoFetch))
 	jnservertest.CopyFixture(t, mem, "3.4.2", jt.Root+"/current")
 	version := jt.Root + "/current/VERSION"
@@ -180,7 +180,7 @@ func TestFailedJournals(t *testing.T) {
 			_, err := n.Journal("ns1", "")
 			jt.WantError(t, err, javaerr.InconsistentFSState, "file VERSION has namespaceID missing")
 		}
-		if h := n.Health(); len(h) != 1 || h[0].JournalID != "ns1" || h[0].OpenError == nil || len(n.Failed()) != 1 {
+		if h := n.Health(); len(h) != 1 || h[0].JournalID != "ns1" || h[0].OpenError == "" || len(n.Failed()) != 1 {
 			t.Fatalf("health %v", h)
 		}
 	}
@@ -197,7 +197,7 @@ func TestFailedJournals(t *testing.T) {
 	if epoch, err := j.LastPromisedEpoch(); err != nil || epoch != 2 {
 		t.Errorf("state %d %v", epoch, err)
 	}
-	if h := n.Health(); len(h) != 1 || h[0].OpenError != nil || !h[0].Formatted {
+	if h := n.Health(); len(h) != 1 || h[0].OpenError != "" || !h[0].Formatted {
 		t.Errorf("health %v", h)
 	}
 }
@@ -205,7 +205,7 @@ func TestFailedJournals(t *testing.T) {
 // TestFailedJournalsBounded: the node tracks a limited number of journals that cannot be opened, each with its latest
 // error.
 func TestFailedJournalsBounded(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	n := newNode(t, newConfig(mem, jt.NoFetch))
 	for i := range 300 {
 		jid := fmt.Sprint("bad", i)
@@ -229,7 +229,7 @@ func TestFailedJournalsBounded(t *testing.T) {
 
 // TestLongNameservice: a nameservice of more than 255 bytes is not remembered, and so not sent to other nodes.
 func TestLongNameservice(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
+	n := newNode(t, newConfig(memfs.New(), jt.NoFetch))
 	c := newClient(t, n)
 	jid, longest, long := "ns1", strings.Repeat("x", 255), strings.Repeat("x", 1<<20)
 	nn := nameNode(t, c, jid)

@@ -7,12 +7,13 @@ import (
 	"sync"
 	"time"
 
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )
 
-// Participation describes whether the active NameNode is writing a journal's edits to this node.
-type Participation struct {
+// A participation describes whether the active NameNode is writing a journal's edits to this node.
+type participation struct {
 	// Writing is set if the active NameNode has a segment open on this node and is sending edits to it.
 	Writing bool
 	// First is the first txid of the open segment, and Since is the time when this node started the segment.
@@ -34,24 +35,24 @@ type writerTracker struct {
 // A writerState holds what the node has observed about one journal's NameNodes and directory. It exists only for
 // journals that are on disk or in the configuration, because clients can send arbitrary IDs.
 type writerState struct {
-	Participation
+	participation
 	finalizedAt     time.Time // when the writer finalized its segment; reset when it starts another or stops
 	reportedWriting bool      // a TakesPart event was emitted, and no TakesNoPart event has followed
 
-	problem, clusterMismatch *writerProblem // sources of JournalHealth.WriterError; either may be nil
+	problem, clusterMismatch *writerProblem // sources of health.Journal.WriterError; either may be nil
 	inspection               inspection
 	removed                  removedSegments
 	vanished                 []storage.Segment // from SegmentsVanished events; addTo checks them against a snapshot
 
-	requested  bool       // a NameNode has requested the journal; set only if it is not in Config.Named
-	writerHost string     // see JournalHealth.Writer
-	writer     client     // the last client to start a segment, purge, or send a heartbeat
-	lastCall   WriterCall // the writer's last successful call, excluding batches of edits
+	requested  bool              // a NameNode has requested the journal; set only if it is not in Config.Named
+	writerHost string            // see health.Journal.Writer
+	writer     client            // the last client to start a segment, purge, or send a heartbeat
+	lastCall   health.WriterCall // the writer's last successful call, excluding batches of edits
 	lastPurge  time.Time
 	readers    readers
 
-	refused      []Refusal // recent causes of refusals, oldest first
-	refusedCalls int64     // number of refusals since startup
+	refused      []health.Refusal // recent causes of refusals, oldest first
+	refusedCalls int64            // number of refusals since startup
 }
 
 // forJournal returns the writerState of a journal, creating it if necessary. w.mu must be held.
@@ -66,7 +67,7 @@ func (w *writerTracker) forJournal(jid string) *writerState {
 
 func newWriterState() *writerState {
 	const reason = "no NameNode has started a segment here since the node started; waiting for the next roll"
-	return &writerState{Participation: Participation{Reason: reason}}
+	return &writerState{participation: participation{Reason: reason}}
 }
 
 func (w *writerTracker) forget(jid string) {
@@ -75,9 +76,8 @@ func (w *writerTracker) forget(jid string) {
 	delete(w.byID, jid)
 }
 
-// addTo fills in the fields of h that describe the journal's NameNodes and directory. j is nil if the journal is not
-// open.
-func (w *writerTracker) addTo(h *JournalHealth, j *Journal) {
+// addTo adds to h and found what is known about the journal's NameNodes and directory. j is nil if the journal is not open.
+func (w *writerTracker) addTo(h *health.Journal, found *problems, j *Journal) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	snapshot := &journal.Snapshot{}
@@ -91,29 +91,34 @@ func (w *writerTracker) addTo(h *JournalHealth, j *Journal) {
 		s = newWriterState()
 	}
 	h.Unused = h.Unused && !s.requested
-	h.Participation = s.Participation
+	h.Writing, h.NotWriting = s.Writing, s.Reason
+	if s.Writing {
+		h.WritingSegment, h.WritingSince = new(s.First), s.Since
+	}
 	h.Refused = slices.Clone(s.refused)
+	slices.Reverse(h.Refused)
 	h.RefusedCalls = s.refusedCalls
 	h.Writer = s.writerHost
-	h.LastCall = s.lastCall
 	h.LastPurge = s.lastPurge
 	h.AskedForPurged = s.readers.purgedRequests(snapshot, w.clock.Now())
-	if snapshot.LastWrite.After(h.LastCall.At) {
-		h.LastCall = WriterCall{Client: s.writer.host, At: snapshot.LastWrite}
+	if snapshot.LastWrite.After(s.lastCall.At) {
+		h.LastCall = &health.WriterCall{Client: s.writer.host, At: snapshot.LastWrite}
+	} else if !s.lastCall.At.IsZero() {
+		h.LastCall = new(s.lastCall)
 	}
 	for _, p := range []*writerProblem{s.problem, s.clusterMismatch} {
 		if p.persists(snapshot, s.writerHost) {
-			h.WriterError = errors.New(p.text)
+			found.writer = errors.New(p.text)
 		}
 	}
-	s.inspection.addTo(h, snapshot, op, w.clock.Now())
+	s.inspection.addTo(h, found, snapshot, op, w.clock.Now())
 	// Leave s.vanished for later if any call but a batch of edits is running. Such a call may have emitted
 	// SegmentsVanished without having published the matching snapshot yet.
 	if op == "" || op == "journal" {
 		s.removed.add(s.vanished, snapshot.Segments)
 		s.vanished = nil
 	}
-	s.removed.addTo(h, snapshot)
+	s.removed.addTo(found, snapshot)
 }
 
 // handleEvent updates the writer's state from a journal event. It returns a TakesPart or TakesNoPart event if the node
@@ -127,7 +132,7 @@ func (w *writerTracker) handleEvent(jid string, e journal.Event) journal.Event {
 	case journal.SegmentStarted:
 		s := w.forJournal(jid)
 		s.recordWrite()
-		s.Participation = Participation{Writing: true, First: e.First, Since: w.clock.Now()}
+		s.participation = participation{Writing: true, First: e.First, Since: w.clock.Now()}
 		s.finalizedAt = time.Time{}
 		if !s.reportedWriting {
 			s.reportedWriting = true
@@ -136,7 +141,7 @@ func (w *writerTracker) handleEvent(jid string, e journal.Event) journal.Event {
 	case journal.SegmentFinalized:
 		if s := w.forJournal(jid); s.Writing && s.First == e.First {
 			reason := fmt.Sprintf("the active NameNode has finalized segment %d but has not started the next segment on this node", e.First)
-			s.Participation = Participation{Reason: reason}
+			s.participation = participation{Reason: reason}
 			s.finalizedAt = w.clock.Now()
 		}
 	case journal.SegmentsVanished:
@@ -166,7 +171,7 @@ func (w *writerTracker) setWriterHost(jid, address string) {
 // if the node was last reported as receiving edits, and nil otherwise.
 func (s *writerState) markNotWriting(reason string) journal.Event {
 	if s.Writing || !s.finalizedAt.IsZero() {
-		s.Participation = Participation{Reason: reason}
+		s.participation = participation{Reason: reason}
 		s.finalizedAt = time.Time{}
 	}
 	if !s.reportedWriting {

@@ -15,7 +15,7 @@ import (
 // TestParticipationEvents: an event is emitted when a journal starts or stops receiving edits, but not for a roll. A
 // NameNode is considered stopped if it finalizes a segment and starts no other for a while.
 func TestParticipationEvents(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+	cfg := newConfig(memfs.New(), jt.NoFetch)
 	now := cfg.Clock.(*jt.Clock)
 	var got []string
 	cfg.Events = func(_ string, e journal.Event) {
@@ -55,7 +55,7 @@ func TestParticipationEvents(t *testing.T) {
 	want("another segment", "part 5")
 	_ = c.newEpoch(2, nil)
 	want("another writer", "none: a NameNode is taking over with epoch 2")
-	if p := n.Health()[0].Participation; p.Writing || p.Reason != "a NameNode is taking over with epoch 2" {
+	if p := n.Health()[0]; p.Writing || p.NotWriting != "a NameNode is taking over with epoch 2" {
 		t.Errorf("%+v", p)
 	}
 }
@@ -63,16 +63,16 @@ func TestParticipationEvents(t *testing.T) {
 // TestEmptiedDirectoryStopsWriting: a call that finds the directory emptied aborts the open segment, which can accept
 // no more edits.
 func TestEmptiedDirectoryStopsWriting(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	n := newNode(t, newConfig(mem, jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1)
 	root := n.Journals()[0].Snapshot().Root
-	if err := errors.Join(mem.RemoveAll(root+"/current"), mem.RemoveAll(root+"/in_use.lock")); err != nil || !n.Health()[0].Participation.Writing {
+	if err := errors.Join(mem.RemoveAll(root+"/current"), mem.RemoveAll(root+"/in_use.lock")); err != nil || !n.Health()[0].Writing {
 		t.Fatalf("%v, %+v", err, n.Health())
 	}
 	_ = c.newEpoch(2, nil)
-	if h := n.Health()[0]; h.Formatted || h.Participation.Writing || h.Participation.Reason == "" {
+	if h := n.Health()[0]; h.Formatted || h.Writing || h.NotWriting == "" {
 		t.Errorf("%+v", h)
 	}
 }

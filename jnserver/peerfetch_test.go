@@ -20,7 +20,7 @@ import (
 // TestSync_OnlyCommitted: a segment is installed only if it is known to be committed. The peers' committed txid is used
 // only by a wiped node that has none of its own, and is never stored.
 func TestSync_OnlyCommitted(t *testing.T) {
-	j := jnservertest.Open(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j := jnservertest.Open(t, jnservertest.NewEnv(memfs.New(), jt.NoFetch))
 	base, err := j.SyncBase()
 	if javaerr.ClassOf(err) != javaerr.JournalNotFormatted {
 		t.Errorf("unformatted: %v", err)
@@ -56,7 +56,7 @@ func TestSync_OnlyCommitted(t *testing.T) {
 	}
 
 	// Other nodes may not be formatted yet after a NameNode's format.
-	j = jnservertest.Open(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j = jnservertest.Open(t, jnservertest.NewEnv(memfs.New(), jt.NoFetch))
 	jt.Must(t, j.Format(jt.FormatRequest()))
 	if err := jnservertest.SyncIn(t, j, 9, 1, 9); !errors.Is(err, fetch.ErrNotCommitted) {
 		t.Errorf("formatted by a NameNode: %v", err)
@@ -66,7 +66,7 @@ func TestSync_OnlyCommitted(t *testing.T) {
 // TestSync_WithActiveWriter: a download never replaces the open segment, but does replace an earlier segment that the
 // NameNode left in progress.
 func TestSync_WithActiveWriter(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := jnservertest.NewEnv(mem, jt.NoFetch)
 	var events []string
 	env.Events = func(_ string, e journal.Event) {
@@ -112,7 +112,7 @@ func TestSync_WithActiveWriter(t *testing.T) {
 // TestSync_Outdated: a segment that was offered or downloaded before a purge, discard, or format is not installed
 // afterward.
 func TestSync_Outdated(t *testing.T) {
-	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.New(), jt.NoFetch))
 	base, err := j.SyncBase()
 	jt.Must(t, err)
 	refused := func(what string, w *fetch.Download) {
@@ -147,7 +147,7 @@ func TestSync_Outdated(t *testing.T) {
 // TestDropMissing: a finalized segment whose file was removed is fetched again, after which the node takes part in its
 // recovery again. An in-progress segment is not dropped from the index.
 func TestDropMissing(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := jnservertest.NewEnv(mem, jt.NoFetch)
 	var missing []string
 	env.Events = func(_ string, e journal.Event) {
@@ -191,7 +191,7 @@ func TestDropMissing(t *testing.T) {
 // TestSync_DoesNotBlockWriter: a slow directory sync for downloaded segments does not delay the NameNode's writes.
 func TestSync_DoesNotBlockWriter(t *testing.T) {
 	g := jt.NewGate()
-	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if op.Kind == "syncdir" {
 			g.Pass()
 		}
@@ -234,7 +234,7 @@ func TestSync_AfterARollback(t *testing.T) {
 			return errors.Join(j.StartLogSegment(w.Info(), 4, jt.Layout), j.Write(w.Info(), jt.Writes(4, 4, 4)), j.FinalizeLogSegment(w.Info(), 4, 4))
 		},
 	} {
-		j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+		j, w := jnservertest.Written(t, jnservertest.NewEnv(memfs.New(), jt.NoFetch))
 		jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 		jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 9))
 		jt.Must(t, goBack(j, w))
@@ -250,7 +250,7 @@ func TestSync_AfterARollback(t *testing.T) {
 // TestSync_CommittedTxIDOfFencedWriter: the committed txid in a fenced NameNode's call is used to plan downloads. The
 // txid in a call that is refused for its IPC serial number is not.
 func TestSync_CommittedTxIDOfFencedWriter(t *testing.T) {
-	j, fenced := jnservertest.Written(t, jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, fenced := jnservertest.Written(t, jnservertest.NewEnv(memfs.New(), jt.NoFetch))
 	w := jt.NewWriter(t, j, 2)
 	jt.Must(t, j.Heartbeat(w.Info()))
 	w.Serial, w.Committed, fenced.Committed = 0, 20, 12
@@ -264,7 +264,7 @@ func TestSync_CommittedTxIDOfFencedWriter(t *testing.T) {
 // TestSync_Bounds: a segment that ends exactly at the purge limit is installed, but a segment that reaches the open
 // segment is not. A refused download does not affect the downloads after it.
 func TestSync_Bounds(t *testing.T) {
-	env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
+	env := jnservertest.NewEnv(memfs.New(), jt.NoFetch)
 	synced := jt.RecordEvents[journal.SegmentSynced](&env.Events)
 	j := jnservertest.Open(t, env)
 	jt.Must(t, j.Format(jt.FormatRequest()))
@@ -286,7 +286,7 @@ func TestSync_Bounds(t *testing.T) {
 
 // TestFetchedSegmentCausesNoMiss: replacing an old in-progress segment with a download leaves later edits in the cache.
 func TestFetchedSegmentCausesNoMiss(t *testing.T) {
-	j, w := jnservertest.Written(t, withEdits(jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	j, w := jnservertest.Written(t, withEdits(jnservertest.NewEnv(memfs.New(), jt.NoFetch), 1<<20))
 	w.Committed = 12
 	jt.Must(t, j.StartLogSegment(w.Info(), 13, jt.Layout))
 	jt.Must(t, j.Write(w.Info(), jt.Writes(13, 13, 15)))
@@ -297,7 +297,7 @@ func TestFetchedSegmentCausesNoMiss(t *testing.T) {
 // TestReadIntoFetchedSegmentIsCacheMiss: getJournaledEdits reports a cache miss if the requested range extends into a
 // downloaded segment.
 func TestReadIntoFetchedSegmentIsCacheMiss(t *testing.T) {
-	j, w := jnservertest.Written(t, withEdits(jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	j, w := jnservertest.Written(t, withEdits(jnservertest.NewEnv(memfs.New(), jt.NoFetch), 1<<20))
 	w.Committed = 9
 	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 	jt.Must(t, jnservertest.SyncIn(t, j, storage.InvalidTxID, 9, 9))

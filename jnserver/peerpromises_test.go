@@ -24,7 +24,7 @@ func (bubbleClock) Now() time.Time { return time.Now() }
 // fenced.
 func TestPeerEpochIsReportedToNameNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jnservertest.NewEnv(memfs.New(), jt.NoFetch)
 		env.Clock = bubbleClock{}
 		n := jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir})
 		jt.Must(t, n.FormatLikePeer("ns1", "", jt.Info))

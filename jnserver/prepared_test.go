@@ -35,7 +35,7 @@ type syncCounter struct {
 // newSyncCounter returns a journal whose open segment contains txid 1.
 func newSyncCounter(t *testing.T) *syncCounter {
 	t.Helper()
-	c := &syncCounter{t: t, mem: memfs.NewMem(), w: &jt.Writer{}, refuse: func(memfs.Op) error { return nil }}
+	c := &syncCounter{t: t, mem: memfs.New(), w: &jt.Writer{}, refuse: func(memfs.Op) error { return nil }}
 	c.env = jnservertest.NewEnv(memfs.Inject(c.mem, func(op memfs.Op) error {
 		if strings.HasPrefix(op.Kind, "sync") {
 			c.syncs = append(c.syncs, op.Path)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )
@@ -19,13 +20,6 @@ const (
 	// NameNode that has exited sends no further request that would clear it.
 	purgedRequestTTL = 24 * time.Hour
 )
-
-// A PurgedRequest describes a NameNode's most recent request for purged edits, starting at txid From.
-type PurgedRequest struct {
-	Client string // the NameNode's address, without the port
-	From   storage.TxID
-	At     time.Time
-}
 
 // A client identifies a calling process by its RPC client ID and its address without the port.
 type client struct{ id, host string }
@@ -80,10 +74,10 @@ func (rs *readers) forget(c client) {
 	*rs = slices.DeleteFunc(*rs, func(r reader) bool { return r.client == c })
 }
 
-func (rs *readers) purgedRequests(s *journal.Snapshot, now time.Time) (list []PurgedRequest) {
+func (rs *readers) purgedRequests(s *journal.Snapshot, now time.Time) (list []health.PurgedRequest) {
 	for _, r := range *rs {
 		if !r.purgedRequestAt.IsZero() && now.Sub(r.purgedRequestAt) < purgedRequestTTL && r.from < oldestTxID(s) {
-			list = append(list, PurgedRequest{Client: r.host, From: r.from, At: r.purgedRequestAt})
+			list = append(list, health.PurgedRequest{Client: r.host, From: r.from, At: r.purgedRequestAt})
 		}
 	}
 	return list

@@ -14,20 +14,12 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )
-
-// A Refusal summarizes one client's calls to a journal that were refused for the same cause.
-type Refusal struct {
-	Call   string // the RPC method
-	Reason string // the error message of the most recent call
-	Client string // the client's address, without the port
-	Count  int64
-	Last   time.Time
-}
 
 // TurnedAway describes a NameNode that tried to write to a journal that is neither on this node's disk nor in its
 // configuration.
@@ -88,7 +80,7 @@ func (n *Node) recordRefused(c *hadooprpc.Call, method, key string, req any, err
 		problem.text = fmt.Sprintf("the %s call from %s was refused: %s; %s", method, c.RemoteHost(), reason, remedy)
 	}
 	if n.isKnownJournal(jid) {
-		n.writers.recordRefused(jid, Refusal{Call: method, Reason: reason, Client: c.RemoteHost()}, problem)
+		n.writers.recordRefused(jid, health.Refusal{Call: method, Reason: reason, Client: c.RemoteHost()}, problem)
 	} else if fromWriter {
 		n.writers.recordUnknownJournal(jid, c.RemoteHost())
 	}
@@ -145,7 +137,7 @@ func (n *Node) remedy(jid, host string, req any, err error) (string, *writerProb
 
 // recordRefused counts the refusal r and saves problem, unless it is nil. Error messages are compared with their digits
 // masked, because each refused batch mentions a different txid.
-func (w *writerTracker) recordRefused(jid string, r Refusal, problem *writerProblem) {
+func (w *writerTracker) recordRefused(jid string, r health.Refusal, problem *writerProblem) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.forJournal(jid)
@@ -159,7 +151,7 @@ func (w *writerTracker) recordRefused(jid string, r Refusal, problem *writerProb
 	s.refusedCalls++
 	r.Last = w.clock.Now()
 	r.Count = 1
-	i := slices.IndexFunc(s.refused, func(o Refusal) bool {
+	i := slices.IndexFunc(s.refused, func(o health.Refusal) bool {
 		return o.Call == r.Call && o.Client == r.Client && maskDigits(o.Reason) == maskDigits(r.Reason)
 	})
 	if i >= 0 {

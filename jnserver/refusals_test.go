@@ -14,7 +14,7 @@ import (
 
 // TestRefusalsBounded: the node retains a limited number of causes of refused calls, each of limited length.
 func TestRefusalsBounded(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+	cfg := newConfig(memfs.New(), jt.NoFetch)
 	var reported []journal.CallRefused
 	cfg.Events = func(_ string, e journal.Event) {
 		if r, ok := e.(journal.CallRefused); ok {
@@ -32,7 +32,7 @@ func TestRefusalsBounded(t *testing.T) {
 		}
 	}
 	h := n.Health()[0]
-	if len(h.Refused) != 16 || h.RefusedCalls != 2*causes || h.WriterError == nil || len(h.WriterError.Error()) > 1000 {
+	if len(h.Refused) != 16 || h.RefusedCalls != 2*causes || h.WriterError == "" || len(h.WriterError) > 1000 {
 		t.Fatalf("%d causes of %d calls, %v", len(h.Refused), h.RefusedCalls, h.WriterError)
 	}
 	for i, r := range h.Refused {
@@ -56,7 +56,7 @@ func TestRefusalsBounded(t *testing.T) {
 // TestRefusalCauses: refused batches from the same epoch share a cause, and a batch from another epoch has a different
 // cause.
 func TestRefusalCauses(t *testing.T) {
-	cfg := newConfig(memfs.NewMem(), jt.NoFetch)
+	cfg := newConfig(memfs.New(), jt.NoFetch)
 	var causes []string
 	cfg.Events = func(_ string, e journal.Event) {
 		if r, ok := e.(journal.CallRefused); ok && r.Call == "journal" {
@@ -77,7 +77,7 @@ func TestRefusalCauses(t *testing.T) {
 // TestRefusalIsNotChargedToAnotherJournal: a refused call for a journal whose ID starts with a queue prefix does not
 // affect the health of the journal without that prefix.
 func TestRefusalIsNotChargedToAnotherJournal(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
+	n := newNode(t, newConfig(memfs.New(), jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	c.format(false, nil)
 	c.newEpoch(1, nil)
@@ -85,8 +85,8 @@ func TestRefusalIsNotChargedToAnotherJournal(t *testing.T) {
 	for _, jid := range []string{"!ns1", "?ns1"} {
 		c.jid = jid
 		c.edits(c.info(1, -1), 1, 1, 1)
-		if h := n.Health()[0]; h.RefusedCalls != 0 || !h.Participation.Writing {
-			t.Errorf("after a call for %s, ns1 has %d refusals and %+v", jid, h.RefusedCalls, h.Participation)
+		if h := n.Health()[0]; h.RefusedCalls != 0 || !h.Writing {
+			t.Errorf("after a call for %s, ns1 has %d refusals and %q", jid, h.RefusedCalls, h.NotWriting)
 		}
 		if got := n.TurnedAway().JournalID; got != jid {
 			t.Errorf("turned away %q, want %q", got, jid)
@@ -97,7 +97,7 @@ func TestRefusalIsNotChargedToAnotherJournal(t *testing.T) {
 // TestRefusalsIgnoreNumberLength: refusals whose messages differ only in a number are counted together, even if the
 // numbers differ in length.
 func TestRefusalsIgnoreNumberLength(t *testing.T) {
-	n := newNode(t, newConfig(memfs.NewMem(), jt.NoFetch))
+	n := newNode(t, newConfig(memfs.New(), jt.NoFetch))
 	c := nameNode(t, newClient(t, n), "ns1")
 	_, _ = c.format(false, nil), c.newEpoch(200, nil)
 	_, _ = c.newEpoch(99, nil), c.newEpoch(100, nil)

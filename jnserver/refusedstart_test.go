@@ -17,7 +17,7 @@ import (
 // missedRecovery returns a journal that has txids 1-8 in progress and has also started a segment at txid 8, which the
 // other nodes would have refused.
 func missedRecovery(t *testing.T) (*jnserver.Journal, jnserver.Env, *jt.Writer) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := jnservertest.NewEnv(mem, jt.NoFetch)
 	env.WatchFiles = true
 	mem.SetClock(env.Clock.Now)

@@ -316,7 +316,7 @@ func TestReplayCaptures(t *testing.T) {
 			"rpc-results-2.txt": recoveryDifferences(release),
 		} {
 			t.Run(release+"/"+file, func(t *testing.T) {
-				cfg := newConfig(memfs.NewMem(), replayFetcher)
+				cfg := newConfig(memfs.New(), replayFetcher)
 				cfg.EditsCache = 1 << 20
 				n := newNode(t, cfg)
 				c := &rpcClient{t: t, client: newClient(t, n), layoutVersion: uint32(0xffffffff - 66), hadoop27: release == "2.7.7"}

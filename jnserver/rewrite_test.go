@@ -13,7 +13,7 @@ import (
 // verified.
 func TestBackgroundRewrite_FetchWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jnservertest.NewEnv(memfs.New(), jt.NoFetch)
 		j, _ := jnservertest.Written(t, env)
 		jt.Must(t, j.Close())
 		var rewrite func()

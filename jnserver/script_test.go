@@ -115,7 +115,7 @@ type scriptNode struct {
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		n := &scriptNode{t: t, name: name, cluster: c, mem: memfs.NewMem()}
+		n := &scriptNode{t: t, name: name, cluster: c, mem: memfs.New()}
 		jt.Must(t, n.mem.MkdirAll(jt.Root, 0o755))
 		n.mem = jt.Everything(n.mem)
 		n.open()
@@ -384,8 +384,9 @@ var scriptVerbs = map[string]func(n *scriptNode) (string, error){
 	"health": func(n *scriptNode) (string, error) {
 		text := ""
 		for _, h := range n.node.Health() {
-			for _, b := range h.Bad {
-				text += fmt.Sprintf("\n      segment %d: %s: %s", b.First, jnservertest.ShortNames(b.Name), b.Reason)
+			for _, b := range h.DamagedSegments {
+				s, _ := storage.ParseSegmentName(b.Name)
+				text += fmt.Sprintf("\n      segment %d: %s: %s", s.First, jnservertest.ShortNames(b.Name), b.Reason)
 			}
 		}
 		if text == "" {

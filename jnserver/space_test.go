@@ -23,7 +23,7 @@ import (
 // up.
 func fullJournal(t *testing.T, short error) (*memfs.Mem, *jnserver.Journal, *jt.Writer, *[]journal.Event) {
 	t.Helper()
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
 	mem = jt.Everything(mem)
 	copied := append(jt.SegmentFile(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)
@@ -132,7 +132,7 @@ func TestFailoverOnAFullDisk(t *testing.T) {
 // TestReserveFails: if the reserve cannot be written for a reason other than lack of space, the journal reports the
 // problem but still accepts edits.
 func TestReserveFails(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
 	broken := true
 	env := jnservertest.NewEnv(memfs.Inject(mem, func(op memfs.Op) error {
@@ -161,7 +161,7 @@ func TestIncompleteReserveIsNotAFullDisk(t *testing.T) {
 			return errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo))
 		},
 	} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		env := jnservertest.NewEnv(mem, jt.FetchBytes(append(jt.SegmentFile(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)))
 		j, _ := jnservertest.Written(t, env)
 		jt.Must(t, j.Close())

@@ -155,7 +155,7 @@ func startupDifferences(release string) map[string]difference {
 func TestStartupStates(t *testing.T) {
 	for _, release := range []string{"2.7.7", "3.4.2"} {
 		t.Run(release, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			client := newClient(t, newNode(t, newConfig(mem, jt.NoFetch)))
 			differences := startupDifferences(release)
 			var c *rpcClient

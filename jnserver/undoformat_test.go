@@ -16,7 +16,7 @@ import (
 // TestSync_AfterUndo: after the undo of a format that reused the namespace, the journal fetches nothing from other
 // nodes until a NameNode writes to it.
 func TestSync_AfterUndo(t *testing.T) {
-	env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
+	env := jnservertest.NewEnv(memfs.New(), jt.NoFetch)
 	j, _ := jnservertest.Written(t, env)
 	format := jt.FormatRequest()
 	format.Force = new(true)

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/base/javaerr"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
@@ -84,14 +85,14 @@ func (n *Node) closedJournalState(jid, nsID string) (resp *pb.GetJournalStateRes
 
 // closedJournalsHealth returns the health, keyed by ID, of the journals that were left closed at startup because they
 // are not in Config.Named. The caller replaces the entries of journals that have been opened since.
-func (n *Node) closedJournalsHealth() map[string]JournalHealth {
+func (n *Node) closedJournalsHealth() map[string]health.Journal {
 	found := n.Found()
-	byID := make(map[string]JournalHealth)
+	byID := make(map[string]health.Journal)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, f := range found {
 		if n.isUnnamed(f.JournalID) {
-			byID[f.JournalID] = JournalHealth{Formatted: true, Promised: n.closedJournalEpochs[f.JournalID]}
+			byID[f.JournalID] = health.Journal{Formatted: true, Promised: n.closedJournalEpochs[f.JournalID]}
 		}
 	}
 	return byID

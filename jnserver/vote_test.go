@@ -12,7 +12,7 @@ import (
 // TestFormatLikePeerMayNotVote: a journal formatted with a peer's storage info does not vote, because its directory may
 // have been wiped.
 func TestFormatLikePeerMayNotVote(t *testing.T) {
-	n := jnserver.NewNode(jnserver.Config{Env: jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch), EditsDir: jt.EditsDir})
+	n := jnserver.NewNode(jnserver.Config{Env: jnservertest.NewEnv(memfs.New(), jt.NoFetch), EditsDir: jt.EditsDir})
 	jt.Must(t, n.FormatLikePeer("ns1", "", jt.Info))
 	j, err := n.Journal("ns1", "")
 	jt.Must(t, err)
@@ -20,7 +20,7 @@ func TestFormatLikePeerMayNotVote(t *testing.T) {
 	if err := n.FormatLikePeer("ns1", "", jt.Info); err == nil {
 		t.Error("a formatted journal was formatted after a peer")
 	}
-	if h := n.Health(); j.Snapshot().Info != jt.Info || len(h) != 1 || h[0].VoteError == nil {
+	if h := n.Health(); j.Snapshot().Info != jt.Info || len(h) != 1 || h[0].VoteError == "" {
 		t.Errorf("formatted as %v, health %+v", j.Snapshot().Info, h)
 	}
 	jt.Must(t, n.Close())

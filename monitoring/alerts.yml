@@ -26,12 +26,10 @@ groups:
           unless on (cluster) (2 * sum by (cluster) (1 - up{job="journalnode"}) >= cluster:journalnodes:count
             unless on (cluster) max_over_time(cluster_journal:needed:bool[7d]) == 1)
       # 1 if a target accepts a journal's edits: it is in the quorum, and no call has been running for 20 seconds.
-      # Older versions of gojn do not export gojn_journal_needed, so their journals are never treated as stray.
       - record: instance_journal:receiving:bool
         expr: |
           gojn_journal_in_quorum * (gojn_journal_running_call_seconds < bool 20)
-          unless on (cluster, journal) (cluster_journal:stray:bool == 1
-            unless on (cluster, journal) (gojn_journal_in_quorum unless gojn_journal_needed))
+          unless on (cluster, journal) cluster_journal:stray:bool == 1
       - record: cluster_journal:receiving_journalnodes:sum
         expr: sum by (cluster, journal) (instance_journal:receiving:bool)
       # The number of nodes known not to accept edits. The first rule counts targets that are down or report this themselves. If the

@@ -57,8 +57,7 @@ func SetHolder(m proto.Message, h Holder) {
 	addPrivateField(m, holderField, protowire.BytesType, protowire.AppendBytes(nil, b))
 }
 
-// HolderOf returns the Holder stored by SetHolder and reports whether it is present. Java JournalNodes and older gojn
-// versions do not send one.
+// HolderOf returns the Holder stored by SetHolder and reports whether it is present. Java JournalNodes do not send one.
 func HolderOf(m proto.Message) (h Holder, ok bool) {
 	b, _ := protowire.ConsumeBytes(privateField(m, holderField, protowire.BytesType))
 	for _, number := range h.wireFields() {

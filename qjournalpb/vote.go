@@ -10,8 +10,7 @@ import (
 type Vote uint64
 
 const (
-	// VoteUnknown means that the node did not report its state. It is either a Java JournalNode, which always votes, or
-	// an older gojn version.
+	// VoteUnknown means that the node did not report its state. It is a Java JournalNode, which always votes.
 	VoteUnknown Vote = iota
 	// VoteWithheld means that the node takes no part in failovers, for example because it has lost the record of which
 	// epoch it promised, or because of files that an operator has added to its directory.

@@ -7,9 +7,6 @@ cd "$(dirname "$0")/.."
 . scripts/booted-debian.sh
 
 new=9999.0.0 # the version to upgrade to
-# Earlier releases, and the package versions that this test gives them. 4046bf5 installs its unit in /usr, and 0cdd994
-# in /etc.
-declare -A released=([4046bf5]=0.0.0 [0cdd994]=0.0.0+1)
 packages=$scratch/packages
 
 manual_is_tested() {
@@ -22,7 +19,6 @@ manual_is_tested() {
 }
 
 build() {
-  local commit
   mkdir -p "$packages"
   git clone -q . "$scratch/one"
   block package | (cd "$scratch/one" && bash -eu)
@@ -36,11 +32,10 @@ build() {
   make -C "$scratch/one" package ARCHES=amd64
   mv "$scratch/one/dist" "$packages/new"
   stand_ins "$packages/bigtop"
-  for commit in "${!released[@]}"; do
-    git -C "$scratch/one" checkout -q "$commit"
-    make -C "$scratch/one" package ARCHES=amd64 VERSION="${released[$commit]}"
-    mv "$scratch/one/dist" "$packages/$commit"
-  done
+  git -C "$scratch/one" checkout -q "$(./scripts/releases.sh | sed -n 1p)"
+  make -C "$scratch/one" package ARCHES=amd64
+  mv "$scratch/one/dist" "$packages/released"
+  released=$("$scratch/one/scripts/version.sh")
 
   mkdir "$scratch/archive"
   git archive HEAD | tar -x -C "$scratch/archive"
@@ -135,65 +130,43 @@ is_removed() {
 add() { if [ "$format" = rpm ]; then inside rpm -i "/mnt/bigtop/$1.rpm"; else inside dpkg -i "/mnt/bigtop/$1.deb"; fi; }
 erase_bigtop() { if [ "$format" = rpm ]; then inside rpm --erase $unit; else inside dpkg --purge $unit; fi; }
 
-put() { # put <old, new or a release> installs that version
-  if [ "$format $1" = "tarball 4046bf5" ]; then
-    block tarball | grep -v gojn-switch | inside bash -euc 'cd /mnt/4046bf5; . /dev/stdin; systemctl daemon-reload'
-  else
-    steps "$format" "/mnt/$1"
-  fi
-}
+put() { steps "$format" "/mnt/$1"; } # put <old, new or released> installs that version
 
-# from_release <release> upgrades a running node from the release, and then downgrades it again.
+# from_release upgrades a running node from the last release, and then downgrades it again.
 from_release() {
-  local before
-  put "$1"
+  local before place
+  put released
   steps start
-  before=$(pid)
+  before=$(pid) place=$(shows FragmentPath)
   put old
-  expect "$format: the node of $1 runs through the upgrade" "active running $before" running_pid
-  expect "with the new unit" "*journalnode reload*" shows ExecReload
+  expect "$format: the node of $released runs through the upgrade" "active running $before" running_pid
+  expect "the unit is replaced in its place" "$place" shows FragmentPath
+  expect "by the new one" "" inside sh -c "cmp $place \$(find /usr -path '*/share/gojn/$unit.service')"
   expect "which reloads it" "" sysd reload $unit
   restart_machine
   await "and starts at boot" "gojn journalnode $old, *" running_version
-  obeys "upgraded from $1" journalnode
-  if [ "$format $1" != "tarball 4046bf5" ]; then
-    before=$(pid)
-    put "$1"
-    expect "it runs through the downgrade" "active running $before" running_pid
-    expect "the new unit is gone" "" inside find /usr/local -path '*/systemd/*' -name "$unit*"
-    put old
-    inside systemctl stop $unit
-    put "$1"
-    restart_machine
-    await "stopped for a downgrade, it starts at boot" "gojn journalnode ${released[$1]}, *" running_version
-  fi
+  obeys "upgraded from $released" journalnode
+  before=$(pid)
+  put released
+  expect "it runs through the downgrade" "active running $before" running_pid
+  restart_machine
+  await "and starts at boot" "gojn journalnode $released, *" running_version
   is_removed
 }
 
-# while_masked <release> [--runtime] upgrades a masked service from the release, and then downgrades it again.
+# while_masked [--runtime] upgrades a masked service from the last release.
 while_masked() {
-  put "$1"
+  put released
   steps start
-  # Bigtop's package leaves this init script behind when release 4046bf5 replaces it.
-  inside install -D /dev/stdin /etc/init.d/$unit < <(cat packaging/linux/testdata/init)
-  inside systemctl mask --now "${@:2}" $unit
+  inside systemctl mask --now "$@" $unit
   put old
-  expect "$format: masked under $*, it does not start after the upgrade" nothing start_anew
-  inside systemctl unmask "${@:2}" $unit
+  expect "$format: after mask $*, it does not start after the upgrade" nothing start_anew
+  inside systemctl unmask "$@" $unit
   expect "unmasked, it does" "journalnode journalnode enabled" echo "$(start_anew) $(node)"
-  if [ "$format" != tarball ]; then
-    inside systemctl mask --now "${@:2}" $unit || true
-    put "$1"
-    expect "nor after the downgrade" nothing start_anew
-    inside systemctl unmask "${@:2}" $unit
-    expect "unmasked, it does" journalnode start_anew
-    put old
-  fi
-  inside rm /etc/init.d/$unit
   is_removed
 }
 
-# over_bigtop checks that a service switched by this version or by 0cdd994 keeps using gojn until it is switched back.
+# over_bigtop checks that a service switched by this version or by the last release keeps using gojn until it is switched back.
 over_bigtop() {
   local javas
   add $unit
@@ -208,32 +181,19 @@ over_bigtop() {
   obeys "after the switch back" sleep
   expect "Java's service is as it was" "$javas" service_files
 
-  put 0cdd994
+  put released
   inside gojn-switch to-gojn
   put old
-  obeys "switched by 0cdd994" journalnode
-  if [ "$format" != tarball ]; then
-    put 0cdd994
-    expect "it is gojn's after the downgrade" journalnode start_anew
-    inside gojn-switch to-java
-    expect "and that release switches back" "sleep enabled $javas" echo "$(node) $(service_files)"
-    inside gojn-switch to-gojn
-  else
-    inside cp /usr/local/share/gojn/$unit.service /etc/systemd/system/
-  fi
-  inside sed -i '/^\[Service\]/a Environment=EDITED=yes' /etc/systemd/system/$unit.service
+  obeys "switched by $released" journalnode
+  inside gojn-switch to-java
+  expect "and switched back by this version" "sleep enabled $javas" echo "$(node) $(service_files)"
+  put released
+  inside gojn-switch to-gojn
+  edit --full
   put old
   expect "an edited unit in /etc stays through the upgrade" "1 journalnode" echo "$(edits) $(start_anew)"
   inside systemctl revert $unit
   expect "and revert gives gojn's own" "0 journalnode" echo "$(edits) $(start_anew)"
-  if [ "$format" != tarball ]; then
-    edit --full
-    put 0cdd994
-    expect "it stays through a downgrade" "1 journalnode" echo "$(edits) $(start_anew)"
-    expect "and is gojn's to that release" "*already*" inside gojn-switch to-gojn
-    put old
-    inside systemctl revert $unit
-  fi
 
   inside systemctl mask $unit || true
   remove
@@ -257,8 +217,6 @@ foreign_usr_local() {
   obeys "there" journalnode
   restart_machine
   await "gojn starts at boot without it" "journalnode enabled" node
-  put 0cdd994
-  expect "and after a downgrade" "journalnode /etc/systemd/system/$unit.service" echo "$(start_anew) $(shows FragmentPath)"
   remove
   expect "removed, it gives the service back" "sleep enabled" node
   erase_bigtop
@@ -287,11 +245,6 @@ beside_bigtop() {
   inside systemctl daemon-reload
   inside systemctl enable --now $unit
   before=$(pid) javas=$(service_files)
-  if [ "$format" = rpm ]; then
-    expect "control: dnf would replace Bigtop's package by the release" "*replacing*$unit*" manager /mnt/4046bf5 upgrade --assumeno
-  else
-    expect "control: apt would remove Bigtop's package for the release" "*Remv $unit*" manager /mnt/4046bf5 install --simulate gojn
-  fi
   manager /mnt/old $upgrade
   expect "$format: an upgrade of the machine does not bring gojn" "" inside sh -c 'command -v journalnode'
   manager /mnt/old install gojn
@@ -341,11 +294,9 @@ walk() { # walk <format> [Debian package]...
   changes_to /mnt/new $new "$old"
   changes_to /mnt/old "$old" $new
   is_removed
-  from_release 4046bf5
-  from_release 0cdd994
-  while_masked 4046bf5
-  while_masked 4046bf5 --runtime
-  while_masked 0cdd994 --runtime
+  from_release
+  while_masked
+  while_masked --runtime
   over_bigtop
   case $format in
   deb) foreign_usr_local rw ;;

@@ -25,10 +25,6 @@ for ARCH in "$@"; do
     ./scripts/install.sh "$work" $prefix "$work/journalnode"
     cp "$work/copyright" "$work$prefix/share/doc/gojn/"
   done
-  # During a downgrade to release 0cdd994, rpm runs the old gojn-switch before any of this version's scripts. That
-  # script would disable a stopped service if it recognized the unit's first line but did not find the unit in /etc.
-  # Change the first line, so that the old script leaves the unit to postremove.sh.
-  sed -i '1s/^# gojn as/# Packaged gojn as/' "$work/usr/share/gojn/hadoop-hdfs-journalnode.service"
   find "$work" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
 
   name=gojn-$VERSION-linux-$ARCH

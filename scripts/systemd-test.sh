@@ -340,9 +340,7 @@ withheld_vote() {
   expect "the way back is refused" "*$edits/ns2 does not vote*nothing was changed*--roll*journalnode status*code 1" switch to-java
   expect "before gojn is stopped" "active running $before" running_pid
   inside chmod -x /usr/local/bin/journalnode
-  expect "also if nothing can name the directories" "*cannot name its edits directories*code 1" switch to-java
-  site_xml dfs.nameservices ns1,ns2 dfs.journalnode.edits.dir /data/1/journal/below dfs.journalnode.edits.dir.ns2 $edits
-  expect "the site files name them if gojn cannot run" "*$edits/ns2 does not vote*code 1" switch to-java
+  expect "also if gojn cannot run" "*Permission denied*does not confirm*nothing was changed*code 1" switch to-java
   inside chmod +x /usr/local/bin/journalnode
   expect "the refusal has an override" "*does not vote*the Java JournalNode runs*code 0" switch to-java --accept-loss
   is_javas "which goes back"
@@ -366,9 +364,15 @@ withheld_vote() {
   inside systemctl daemon-reload
   inside cp $current/gojn.refused $current/last-writer-epoch
   inside chmod -x /usr/local/bin/journalnode
-  expect "with the vote it goes back, also if gojn cannot run" "!(*vote*)" switch to-java
-  is_javas "to what was there"
+  expect "a gojn that cannot run does not confirm the vote" "*does not confirm*nothing was changed*code 1" switch to-java
+  expect "which the override accepts" "*does not confirm*the Java JournalNode runs*code 0" switch to-java --accept-loss
   inside chmod +x /usr/local/bin/journalnode
+  inside gojn-switch to-gojn --no-check
+  echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null
+  inside install -d -m 700 $edits/lost+found
+  expect "with the vote it goes back, also if gojn rejects a setting" "!(*vote*)" switch to-java
+  is_javas "to what was there"
+  inside rm /etc/default/$unit
   expect "no look leaves a unit" "" inside find /run -maxdepth 3 -name 'gojn-check*'
   inside rm -r $edits
   inside mv /root/good.xml /etc/hadoop/conf/hdfs-site.xml
@@ -493,15 +497,12 @@ no_other_place() {
   inside rm /usr/local/bin/systemd-analyze
 }
 
-# by_hand tests an upgrade from release 4046bf5, whose manual told operators to copy the unit into /etc to override the
-# Java package's unit.
-by_hand() {
+# failing_services switches back from a gojn that has failed, and to a Java JournalNode that does not start.
+failing_services() {
   local vendor=/usr/lib/systemd/system/$unit.service
   inside tee $vendor <packaging/linux/testdata/java.service >/dev/null
-  git show 4046bf5d9802e8c05c119afd55f54b30796edcd2:packaging/systemd/$unit.service | sed 's|=/usr/bin/|=/usr/local/bin/|' | inside tee $etc_unit >/dev/null
   inside systemctl enable --now $unit
-  inside gojn-switch install
-  expect "a copy of the release's unit is replaced" "*journalnode reload*" shows ExecReload
+  inside gojn-switch to-gojn --no-check
   drop_in /etc broken.conf ExecStart= ExecStart=/bin/false Restart=no
   inside systemctl restart $unit 2>/dev/null || true
   inside gojn-switch to-java
@@ -574,7 +575,7 @@ for release in "${@:-bookworm}"; do
     elsewhere /usr/lib /run
     exported
     no_other_place
-    by_hand
+    failing_services
     init_script
     goes
   fi

@@ -8,6 +8,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
+	"gojn/jnserver/health"
 	"gojn/storage"
 )
 
@@ -87,7 +88,7 @@ type Config struct {
 	Conf func() []Property
 	// Health returns the state for /health and /readyz. It must not block on a hung disk. If Health is nil, the node is
 	// reported as healthy and ready.
-	Health func() Health
+	Health func() health.Node
 	// InQuorum returns the state for /in-quorum. It must not block on a hung disk. If InQuorum is nil, the node is
 	// reported as not in the quorum, with the reason "not known".
 	InQuorum func() InQuorum
@@ -153,7 +154,7 @@ func (c Config) withDefaults() Config {
 		c.Beans = func() []jmx.Bean { return nil }
 	}
 	if c.Health == nil {
-		c.Health = func() Health { return Health{Ready: true} }
+		c.Health = func() health.Node { return health.Node{Ready: true} }
 	}
 	if c.InQuorum == nil {
 		c.InQuorum = func() InQuorum { return InQuorum{Reason: "not known"} }

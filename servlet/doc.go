@@ -1,6 +1,6 @@
 // Package servlet implements the HTTP server of a JournalNode. It serves segments to NameNodes and other JournalNodes
 // (/getJournal), and the node's state to operators and monitoring systems (/jmx, /conf, /stacks, /health and others).
-// It also contains the client that downloads segments from other JournalNodes. The package corresponds to Hadoop's
+// It also contains the clients of these endpoints. The package corresponds to Hadoop's
 // JournalNodeHttpServer, GetJournalEditServlet and HttpServer2.
 //
 // The package accesses journals only through the interfaces and callbacks in [Config]. It holds no lock while it reads
@@ -19,7 +19,12 @@
 //
 //   - getjournal.go, body.go: /getJournal and its response body
 //   - downloadlimit.go: the limit on concurrent /getJournal requests
-//   - fetch.go, timeoutconn.go: the client, [Fetcher]
+//
+// The clients:
+//
+//   - fetch.go, timeoutconn.go: [Fetcher], which downloads segments
+//   - client.go: [Client], with which the commands query a node
+//   - errortext.go: the message in the error response of any Hadoop daemon
 //
 // The status page at /:
 //

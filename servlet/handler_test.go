@@ -10,45 +10,54 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gojn/internal/base/jmx"
+	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // TestHealth: /health returns 503 if a journal is degraded, but /readyz does so only if the node does not accept RPCs.
 func TestHealth(t *testing.T) {
-	good := servlet.JournalHealth{JournalID: "ns1", Formatted: true}
-	damaged := servlet.JournalHealth{JournalID: "ns2", Formatted: true, DamagedSegments: []servlet.DamagedSegment{
+	good := health.Journal{JournalID: "ns1", Formatted: true}
+	one := func(kind fault.Kind) fault.List { return fault.List{{Kind: kind, Text: "why"}} }
+	damaged := health.Journal{JournalID: "ns2", Formatted: true, Faults: one(fault.OpenDamaged), DamagedSegments: []health.DamagedSegment{
 		{Name: "edits_inprogress_0000000000000000016", Reason: "no space left"}}}
 	for name, c := range map[string]struct {
-		health        servlet.Health
+		health        health.Node
 		status, ready int
 		want          string
 	}{
-		"empty": {servlet.Health{Ready: true}, 200, 200, `{"status":"ok","ready":true,"journals":[]}`},
-		"good": {servlet.Health{Ready: true, Journals: []servlet.JournalHealth{good, {JournalID: "new"}}}, 200, 200,
+		"empty": {health.Node{Ready: true}, 200, 200, `{"status":"ok","ready":true,"journals":[]}`},
+		"good": {health.Node{Ready: true, Journals: []health.Journal{good, {JournalID: "new"}}}, 200, 200,
 			`{"status":"ok","ready":true,"journals":[{"jid":"ns1","status":"ok","formatted":true,"writing":false,"writerError":""},{"jid":"new","status":"ok","formatted":false,"writing":false,"writerError":""}]}`},
-		"damaged": {servlet.Health{Ready: true, Journals: []servlet.JournalHealth{good, damaged}}, 503, 200,
+		"damaged": {health.Node{Ready: true, Journals: []health.Journal{good, damaged}}, 503, 200,
 			`{"status":"degraded","ready":true,"journals":[{"jid":"ns1","status":"ok","formatted":true,"writing":false,"writerError":""},` +
-				`{"jid":"ns2","status":"degraded","formatted":true,"damagedSegments":[{"name":"edits_inprogress_0000000000000000016",` +
+				`{"jid":"ns2","status":"degraded","formatted":true,"faults":[{"kind":"openSegmentDamaged","text":"why"}],` +
+				`"damagedSegments":[{"name":"edits_inprogress_0000000000000000016",` +
 				`"reason":"no space left"}],"writing":false,"writerError":""}]}`},
-		"full": {servlet.Health{Ready: true, Journals: []servlet.JournalHealth{{JournalID: "a", Formatted: true, SpaceError: "full",
-			Space: &servlet.Space{FreeBytes: 1, TotalBytes: 2, FreeInodes: 3, ReserveBytes: 4, AsOf: time.UnixMilli(5).UTC()}}}}, 503, 200,
-			`{"status":"degraded","ready":true,"journals":[{"jid":"a","status":"degraded","formatted":true,"spaceError":"full",` +
+		"full": {health.Node{Ready: true, Journals: []health.Journal{{JournalID: "a", Formatted: true, SpaceError: "full", Faults: one(fault.DiskFull),
+			Space: &health.Space{FreeBytes: 1, TotalBytes: 2, FreeInodes: 3, ReserveBytes: 4, AsOf: time.UnixMilli(5).UTC()}}}}, 503, 200,
+			`{"status":"degraded","ready":true,"journals":[{"jid":"a","status":"degraded","formatted":true,"faults":[{"kind":"diskFull","text":"why"}],` +
+				`"spaceError":"full",` +
 				`"space":{"freeBytes":1,"totalBytes":2,"freeInodes":3,"reserveBytes":4,"asOf":"1970-01-01T00:00:00.005Z"},"writing":false,"writerError":""}]}`},
-		"writing": {servlet.Health{Ready: true, Asked: []string{"x"}, Journals: []servlet.JournalHealth{
-			{JournalID: "a", Formatted: true, Writing: true, WritingSegment: new(int64), WritingSince: time.UnixMilli(5)},
+		"writing": {health.Node{Ready: true, Asked: []string{"x"}, Journals: []health.Journal{
+			{JournalID: "a", Formatted: true, Writing: true, WritingSegment: new(storage.TxID), WritingSince: time.UnixMilli(5)},
 			{JournalID: "b", Formatted: true, NotWriting: "the next roll begins"}}}, 200, 200,
 			`{"status":"ok","ready":true,"journals":[{"jid":"a","status":"ok","formatted":true,"writing":true,"writingSegment":0,` +
 				`"writingSince":"1970-01-01T00:00:00.005Z","writerError":""},{"jid":"b","status":"ok","formatted":true,"writing":false,` +
 				`"notWriting":"the next roll begins","writerError":""}],"asked":["x"]}`},
-		"refused": {servlet.Health{Ready: true, Journals: []servlet.JournalHealth{{JournalID: "a", Formatted: true, WriterError: "read-only",
-			Refused: []servlet.Refusal{{Call: "journal", Reason: "r", Client: "10.0.0.1", Count: 2, Last: time.UnixMilli(5).UTC()}}}}}, 503, 200,
-			`{"status":"degraded","ready":true,"journals":[{"jid":"a","status":"degraded","formatted":true,"writing":false,` +
+		"refused": {health.Node{Ready: true, Journals: []health.Journal{{JournalID: "a", Formatted: true, WriterError: "read-only",
+			Faults:  one(fault.RefusedWriter),
+			Refused: []health.Refusal{{Call: "journal", Reason: "r", Client: "10.0.0.1", Count: 2, Last: time.UnixMilli(5).UTC()}}}}}, 503, 200,
+			`{"status":"degraded","ready":true,"journals":[{"jid":"a","status":"degraded","formatted":true,` +
+				`"faults":[{"kind":"refusedWriter","text":"why"}],"writing":false,` +
 				`"writerError":"read-only","refused":[{"call":"journal","reason":"r","client":"10.0.0.1","count":2,` +
 				`"last":"1970-01-01T00:00:00.005Z"}]}]}`},
-		"open": {servlet.Health{Journals: []servlet.JournalHealth{{JournalID: "a", OpenError: "no permission"}}}, 503, 503,
-			`{"status":"degraded","ready":false,"journals":[{"jid":"a","status":"degraded","formatted":false,"openError":"no permission","writing":false,"writerError":""}]}`},
+		"open": {health.Node{Journals: []health.Journal{{JournalID: "a", OpenError: "no permission", Faults: one(fault.NoAccess)}}}, 503, 503,
+			`{"status":"degraded","ready":false,"journals":[{"jid":"a","status":"degraded","formatted":false,` +
+				`"faults":[{"kind":"noAccess","text":"why"}],"openError":"no permission","writing":false,"writerError":""}]}`},
 	} {
-		base := serve(t, servlet.Config{Journals: &journals{}, Health: func() servlet.Health { return c.health }})
+		base := serve(t, servlet.Config{Journals: &journals{}, Health: func() health.Node { return c.health }})
 		got := get(t, base+"/health")
 		var have, want any
 		if err := json.Unmarshal(got.body, &have); err != nil {

@@ -1,13 +1,17 @@
 package servlet
 
-import "time"
+import (
+	"time"
+
+	"gojn/jnserver/health"
+)
 
 // Page holds the data shown on the status page at /.
 type Page struct {
 	Address  string // host:port of the RPC server
 	Version  string
 	Started  time.Time
-	Health   Health
+	Health   health.Node
 	InQuorum InQuorum
 	// Journals holds the open journals, keyed by journal ID.
 	Journals map[string]PageJournal

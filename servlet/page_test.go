@@ -3,6 +3,7 @@ package servlet_test
 import (
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -11,7 +12,10 @@ import (
 
 	"golang.org/x/net/html"
 
+	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 var pageTime = time.Date(2026, 12, 21, 21, 4, 11, 0, time.UTC)
@@ -22,7 +26,7 @@ func (*pageClock) Now() time.Time { return pageTime }
 
 // sampleJournal holds one journal's entries in Health, InQuorum and Page.
 type sampleJournal struct {
-	health   servlet.JournalHealth
+	health   health.Journal
 	inQuorum servlet.JournalInQuorum
 	details  servlet.PageJournal
 }
@@ -39,8 +43,8 @@ func goodJournal(jid string) sampleJournal {
 		}
 		syncs = append(syncs, servlet.SyncMinute{Ends: pageTime.Add(time.Duration(i-59) * time.Minute), Median: median, Most: most})
 	}
-	return sampleJournal{servlet.JournalHealth{JournalID: jid, Formatted: true, Writing: true, WritingSegment: &first,
-		Space: &servlet.Space{FreeBytes: 71 << 30, TotalBytes: 100 << 30, FreeInodes: 6e6}},
+	return sampleJournal{health.Journal{JournalID: jid, Formatted: true, Writing: true, WritingSegment: new(storage.TxID(first)),
+		Space: &health.Space{FreeBytes: 71 << 30, TotalBytes: 100 << 30, FreeInodes: 6e6}},
 		servlet.JournalInQuorum{JournalID: jid, InQuorum: true, Reason: "the active NameNode's segment 4812332 is open here"},
 		servlet.PageJournal{Promised: 12, WriterEpoch: 12, Writer: "10.20.0.11", LastTxID: 4812790, LastWrite: pageTime.Add(-time.Second),
 			Segments: []servlet.SegmentRange{{State: servlet.Finalized, First: 3801122, Last: 4812331, Segments: 712},
@@ -65,7 +69,7 @@ func addJournal(p *servlet.Page, s sampleJournal) {
 
 func emptyPage() servlet.Page {
 	return servlet.Page{Address: "jn1.example.com:8485", Version: "1.2", Started: pageTime.Add(-100 * time.Hour),
-		Health: servlet.Health{Ready: true}, InQuorum: servlet.InQuorum{InQuorum: true}, Journals: map[string]servlet.PageJournal{},
+		Health: health.Node{Ready: true}, InQuorum: servlet.InQuorum{InQuorum: true}, Journals: map[string]servlet.PageJournal{},
 		CertificateEnds: pageTime.Add(200 * 24 * time.Hour)}
 }
 
@@ -82,12 +86,13 @@ func samplePages() map[string]servlet.Page {
 	s := goodJournal("prod")
 	h, j := &s.health, &s.details
 	h.Writing, h.WritingSegment = false, nil
-	h.Space = &servlet.Space{FreeBytes: 3 << 20, TotalBytes: 100 << 30}
-	h.SpaceError = "the disk is full: journal was refused: no space left on device. Make room on the file system of /data/jn/prod: " +
-		"the next segment finds it, without a restart"
-	h.DamagedSegments = []servlet.DamagedSegment{{Name: "edits_0000000000004801100-0000000000004801822", Reason: "edits_0000000000004801100-0000000000004801822 is damaged " +
+	h.Space = &health.Space{FreeBytes: 3 << 20, TotalBytes: 100 << 30}
+	h.AddFault(fault.DiskFull, errors.New("the disk is full: journal was refused: no space left on device. "+
+		"Make room on the file system of /data/jn/prod: the next segment finds it, without a restart"))
+	h.DamagedSegments = []health.DamagedSegment{{Name: "edits_0000000000004801100-0000000000004801822", Reason: "edits_0000000000004801100-0000000000004801822 is damaged " +
 		"at offset 4711, after txid 4801145: the checksum is wrong"}}
-	h.Sync = &servlet.Sync{MissingSegments: 2}
+	h.AddFault(fault.Damaged, errors.New(h.DamagedSegments[0].Name+": "+h.DamagedSegments[0].Reason))
+	h.Sync = &health.Sync{MissingSegments: 2}
 	s.inQuorum = servlet.JournalInQuorum{JournalID: "prod", Reason: "the active NameNode sends heartbeats instead of edits; it writes here again after its next roll; " +
 		"jn2.example.com:8485 may have the active NameNode's segment open"}
 	j.Lag = 1318
@@ -102,7 +107,7 @@ func samplePages() map[string]servlet.Page {
 	addJournal(&degraded, s)
 
 	unformatted := emptyPage()
-	addJournal(&unformatted, sampleJournal{health: servlet.JournalHealth{JournalID: "ns1", NotWriting: "it is not formatted here"},
+	addJournal(&unformatted, sampleJournal{health: health.Journal{JournalID: "ns1", NotWriting: "it is not formatted here"},
 		inQuorum: servlet.JournalInQuorum{JournalID: "ns1", InQuorum: true, Reason: "no NameNode is writing: 3 of 3 nodes have no segment open"}})
 	delete(unformatted.Journals, "ns1")
 
@@ -114,7 +119,7 @@ func samplePages() map[string]servlet.Page {
 		s := goodJournal(fmt.Sprintf("ns%d", i))
 		switch i {
 		case 17:
-			s.health.VoteError = "it does not know what it has promised"
+			s.health.VoteError = s.health.AddFault(fault.Wiped, errors.New("it does not know what it has promised"))
 		case 42:
 			s.health.Writing, s.inQuorum.InQuorum, s.inQuorum.Reason = false, false, "the writer has left"
 		case 77:
@@ -264,16 +269,16 @@ func TestPage_LastingGap(t *testing.T) {
 	before, after := pageTime.Add(-time.Second), pageTime.Add(time.Second)
 	for name, c := range map[string]struct {
 		segments []servlet.SegmentRange
-		sync     *servlet.Sync
+		sync     *health.Sync
 		warns    bool
 	}{
-		"no node has the edits":       {newGap, &servlet.Sync{LastRound: &after}, true},
+		"no node has the edits":       {newGap, &health.Sync{LastRound: &after}, true},
 		"downloads are disabled":      {newGap, nil, true},
-		"an old gap, and a new roll":  {[]servlet.SegmentRange{missing, finalized, open}, &servlet.Sync{LastRound: &before}, true},
-		"the node has just started":   {newGap, &servlet.Sync{}, false},
-		"the node has just rejoined":  {newGap, &servlet.Sync{LastRound: &before}, false},
-		"the node is downloading":     {newGap, &servlet.Sync{LastRound: &after, MissingSegments: 1}, false},
-		"the node waits for a commit": {newGap, &servlet.Sync{LastRound: &after, WaitingSegments: 1}, false},
+		"an old gap, and a new roll":  {[]servlet.SegmentRange{missing, finalized, open}, &health.Sync{LastRound: &before}, true},
+		"the node has just started":   {newGap, &health.Sync{}, false},
+		"the node has just rejoined":  {newGap, &health.Sync{LastRound: &before}, false},
+		"the node is downloading":     {newGap, &health.Sync{LastRound: &after, MissingSegments: 1}, false},
+		"the node waits for a commit": {newGap, &health.Sync{LastRound: &after, WaitingSegments: 1}, false},
 		"the node only lags":          {[]servlet.SegmentRange{finalized, missing}, nil, false},
 	} {
 		p, j := emptyPage(), goodJournal("ns1")

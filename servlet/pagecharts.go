@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gojn/jnserver/health"
 )
 
 // stripView is a horizontal bar, stripWidth units wide, that shows the state of a journal's segments by txid.
@@ -36,7 +38,7 @@ var stripClass = map[SegmentState]string{
 }
 
 // newStripView lays out ranges as a horizontal bar. It returns nil if ranges is empty.
-func newStripView(ranges []SegmentRange, sync *Sync) *stripView {
+func newStripView(ranges []SegmentRange, sync *health.Sync) *stripView {
 	if len(ranges) == 0 {
 		return nil
 	}

@@ -5,13 +5,14 @@ import (
 	"strings"
 	"time"
 
+	"gojn/jnserver/health"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
 )
 
 // journalState holds the data from which the status page builds a journal's table row or detailed section.
 type journalState struct {
-	health  JournalHealth
+	health  health.Journal
 	details PageJournal
 	open    bool // the journal is open and formatted, so details is valid
 	// summary describes the state in a few words. reason is the longer explanation from /in-quorum.
@@ -28,7 +29,7 @@ const (
 	severityDegraded // the journal has a fault that needs repair
 )
 
-func newJournalState(p Page, h JournalHealth) journalState {
+func newJournalState(p Page, h health.Journal) journalState {
 	s := journalState{health: h, reason: h.NotWriting}
 	s.details, s.open = p.Journals[h.JournalID]
 	s.open = s.open && h.Formatted
@@ -41,7 +42,7 @@ func newJournalState(p Page, h JournalHealth) journalState {
 		}
 	}
 	missing := slices.ContainsFunc(s.details.Segments, func(r SegmentRange) bool { return r.State == Missing })
-	problems := h.AllFaults()
+	problems := h.Faults
 	switch {
 	case len(problems) > 0 && h.Unused && takesPart:
 		s.summary = "not in use: " + problems[0].Kind.Summary()
@@ -79,7 +80,7 @@ func newJournalState(p Page, h JournalHealth) journalState {
 
 // hasLastingGap reports whether edits are missing before the newest segment, and the node is not about to download them. That is
 // the case if no node has them, or if downloads are disabled.
-func (j PageJournal) hasLastingGap(h JournalHealth) bool {
+func (j PageJournal) hasLastingGap(h health.Journal) bool {
 	gap := slices.IndexFunc(j.Segments, func(r SegmentRange) bool { return r.State == Missing })
 	newest := len(j.Segments) - 1
 	if gap < 0 || gap == newest {
@@ -89,7 +90,7 @@ func (j PageJournal) hasLastingGap(h JournalHealth) bool {
 		return true
 	}
 	precedesOpen := gap == newest-1 && j.Segments[newest].State == InProgress
-	return h.Sync.MissingSegments+h.Sync.WaitingSegments == 0 && !RoundIsPending(h.Sync.LastRound, h.WritingSince, precedesOpen)
+	return h.Sync.MissingSegments+h.Sync.WaitingSegments == 0 && !h.RoundIsPending(precedesOpen)
 }
 
 // quorumWarning returns a warning if so many peers are unavailable that the journal has no node to spare or has lost
@@ -115,12 +116,12 @@ func (j PageJournal) quorumWarning() string {
 const noMajorityWarning = "too few healthy peers"
 
 // problemMessages returns the journal's problems as sentences for the status page.
-func problemMessages(h JournalHealth) (list []string) {
+func problemMessages(h health.Journal) (list []string) {
 	if justFormatted(h) {
 		list = append(list, displayText(h.Replaced.String())+
 			". If that was a mistake, run 'journalnode status' for the steps to undo it")
 	}
-	faults := h.AllFaults()
+	faults := h.Faults
 	for _, f := range faults[:min(len(faults), maxProblems)] {
 		name, reason, _ := strings.Cut(f.Text, ": ")
 		switch {
@@ -135,7 +136,9 @@ func problemMessages(h JournalHealth) (list []string) {
 }
 
 // justFormatted reports whether formatting replaced the journal's edits and no NameNode has written to it since.
-func justFormatted(h JournalHealth) bool { return h.Replaced != nil && !h.Writing && h.OldestTxID == 0 }
+func justFormatted(h health.Journal) bool {
+	return h.Replaced != nil && !h.Writing && h.OldestTxID == 0
+}
 
 // maxProblems is the maximum number of faults that the status page lists per journal. /health lists them all.
 const maxProblems = 10

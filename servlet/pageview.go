@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"gojn/jnserver/health"
+
 	"github.com/dustin/go-humanize"
 )
 
@@ -129,7 +131,7 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 	if len(journals) == 1 && len(p.InQuorum.Journals) == 1 {
 		reason = displaySentence(p.InQuorum.Journals[0].Reason)
 	}
-	writing := slices.ContainsFunc(journals, func(j JournalHealth) bool { return j.Writing })
+	writing := slices.ContainsFunc(journals, func(j health.Journal) bool { return j.Writing })
 	out := 0
 	for _, q := range p.InQuorum.Journals {
 		if !q.InQuorum {
@@ -161,7 +163,7 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 	if warning != "" {
 		headline += ", " + warning
 	}
-	if slices.ContainsFunc(journals, func(h JournalHealth) bool { return !h.Unused && p.Journals[h.JournalID].hasLastingGap(h) }) {
+	if slices.ContainsFunc(journals, func(h health.Journal) bool { return !h.Unused && p.Journals[h.JournalID].hasLastingGap(h) }) {
 		return headline + ", but edits are missing",
 			"This node is not downloading them, and the other nodes may lack them too. Run 'journalnode status'.", true
 	}
@@ -170,7 +172,7 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 
 func nodeFacts(p Page, now time.Time) []fact {
 	var facts []fact
-	var least *Space
+	var least *health.Space
 	for _, j := range p.Health.Journals {
 		if j.Space != nil && (least == nil || j.Space.FreeBytes < least.FreeBytes) {
 			least = j.Space

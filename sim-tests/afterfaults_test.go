@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/servlet"
+	"gojn/jnserver/health"
 	"gojn/sim-tests/history"
 	"gojn/storage"
 )
@@ -158,8 +158,8 @@ func (w *world) becomeActive() (outcome string) {
 }
 
 // health returns the journal's entry in n's /health response, or nil if there is none.
-func (w *world) health(n *node) *servlet.JournalHealth {
-	var h servlet.Health
+func (w *world) health(n *node) *health.Journal {
+	var h health.Node
 	if body, _ := get(w.ctx, w.operator, n.id, "/health"); json.Unmarshal(body, &h) != nil || len(h.Journals) != 1 {
 		return nil
 	}

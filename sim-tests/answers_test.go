@@ -3,6 +3,7 @@ package simtests
 import (
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -69,7 +70,7 @@ func (o *outage) answerQuestion(s status.Status) error {
 		o.controlNameNodes("start")
 	case remedy.CopiedFiles:
 		node := s.NodesAt(address(hostsIn(question)[0], rpcPort).String())[0]
-		return o.withNodesStopped(question, node.WorstFault().Remedy(journalDir).Command)
+		return o.withNodesStopped(question, commandForCopiedFiles(node.WorstFault()))
 	case remedy.NotFetched: // The gaps are harmless.
 	case remedy.Reinitialize, remedy.SaveNamespace:
 		return errLossReported
@@ -77,6 +78,18 @@ func (o *outage) answerQuestion(s status.Status) error {
 		return errors.New("the operator cannot answer that")
 	}
 	return nil
+}
+
+// commandForCopiedFiles returns the manual's command for a node that does not vote because files were copied in, if there is one.
+func commandForCopiedFiles(f fault.Fault) string {
+	switch f.Kind {
+	case fault.FileRejected:
+		file := regexp.MustCompile(`(\S+)\.rejected`).FindStringSubmatch(f.Text)
+		return "mv " + file[0] + " " + file[1]
+	case fault.EpochAddedManually:
+		return "cp " + journalDir + "/current/gojn.refused " + journalDir + "/current/last-writer-epoch"
+	}
+	return ""
 }
 
 // stopZKFCsAndNameNodes is the first step of several sections. If the last active NameNode's directory is lost, the standby

@@ -42,7 +42,7 @@ func (w *world) backUp(s history.Step) string {
 		return skipped
 	}
 	if b := w.backups; b == nil || b.refused || b.logReplaced && b.last == 0 {
-		w.backups = &backupRunner{tool: w.newTool("backup"), target: backup.NewTargetInFS(memfs.NewMem(), "/saved")}
+		w.backups = &backupRunner{tool: w.newTool("backup"), target: backup.NewTargetInFS(memfs.New(), "/saved")}
 		if b != nil {
 			b.closeSession()
 		}

@@ -51,7 +51,7 @@ type diskFaults struct {
 
 func newDisk(seed uint64) *disk {
 	d := &disk{rand: rand.New(rand.NewPCG(seed, 1))}
-	d.setContent(memfs.NewMem())
+	d.setContent(memfs.New())
 	return d
 }
 
@@ -102,7 +102,7 @@ func (d *disk) cutPower() {
 	})
 }
 
-func (d *disk) wipe() { d.replace(memfs.NewMem()) }
+func (d *disk) wipe() { d.replace(memfs.New()) }
 
 // replace replaces the disk's content with mem and clears its faults.
 func (d *disk) replace(mem *memfs.Mem) {

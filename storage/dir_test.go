@@ -79,7 +79,7 @@ func TestWritesWhatJavaWrites(t *testing.T) {
 			if release == "2.7.7" {
 				info.LayoutVersion = -63
 			}
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			o := st.Options(mem)
 			o.Now = func() time.Time { return stamp }
 			d, err := storage.Open(o)
@@ -252,7 +252,7 @@ func TestGeneration(t *testing.T) {
 // TestGenerationChangesWhenRootAppears: Generation changes when Format takes over a directory that was missing at Open, even if it refuses
 // to format it.
 func TestGenerationChangesWhenRootAppears(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	d := st.MustOpen(t, mem)
 	before := d.Generation()
 	other := st.MustOpen(t, mem)
@@ -274,5 +274,5 @@ func TestOpenRemovesPreparedFilesAndMeasuresReserve(t *testing.T) {
 	if d.added.measured != 1 {
 		t.Errorf("the reserve was measured %d times", d.added.measured)
 	}
-	st.WantPromised(t, st.MustOpen(t, memfs.NewMem()), 0)
+	st.WantPromised(t, st.MustOpen(t, memfs.New()), 0)
 }

@@ -14,11 +14,13 @@
 //	formatted.tmp/, current.tmp/                                    format.go
 //	gojn.next/                                                      prepared.go
 //	gojn.vote                                                       vote.go
+//	gojn.retired                                                    retired.go
 //
 // A View reads a directory, Files changes it, and a Dir does both for the process that holds the directory's lock. startup.go completes or
 // undoes an operation that a crash interrupted. supersede.go decides between two files of one segment. A file or directory that holds
 // transactions is renamed, truncated or removed only through alter.go. extensions.go and access.go connect this package to the features that
-// gojn adds to Java's node. The packages below jnserver describe the files of those features.
+// gojn adds to Java's node. The packages below jnserver/extension describe the files of those features. keptcopy.go declares the record of
+// a format's copy, which is also part of a journal's health.
 //
 // The package does no networking and no logging, starts no goroutine, and uses only the clock and the file system (package vfs)
 // that it is given.

@@ -17,7 +17,7 @@ import (
 func TestFormat(t *testing.T) {
 	other := storage.StorageInfo{LayoutVersion: -63, NamespaceID: 42, ClusterID: "b:c", CTime: 0}
 	t.Run("creates a missing root durably", func(t *testing.T) {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		d := st.MustOpen(t, mem)
 		st.Must(t, d.Format(other, false))
 		st.WantEmptyJournal(t, d, other)
@@ -68,7 +68,7 @@ func TestFormat(t *testing.T) {
 		st.WantEmptyJournal(t, st.MustOpen(t, mem.CrashClone(nil)), st.FixtureInfo)
 	})
 	t.Run("another process formatted it meanwhile", func(t *testing.T) {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		d := st.MustOpen(t, mem)
 		first := st.MustOpen(t, mem)
 		st.Must(t, first.Format(st.FixtureInfo, false))

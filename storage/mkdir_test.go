@@ -43,7 +43,7 @@ func TestCheckBaseDir(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			st.Must(t, mem.MkdirAll("/data/jn", 0o755))
 			st.WriteTo(t, mem, "/data/file", nil)
 			mem = st.DurableCopy(mem)

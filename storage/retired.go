@@ -1,6 +1,3 @@
-// Package retired reads and writes gojn.retired, the file with which an operator declares that no NameNode will write to a
-// journal again. The file affects only monitoring and the admin commands: the node still serves the journal.
-
 package storage
 
 import (
@@ -12,35 +9,38 @@ import (
 	"gojn/storage/smallfile"
 )
 
-const fileName = "gojn.retired"
+// With gojn.retired, an operator declares that no NameNode will write to a journal again. The file affects only monitoring
+// and the admin commands: the node still serves the journal.
+
+const retiredName = "gojn.retired"
 
 // MarkRetired marks a journal as retired. It does not lock the directory, so the node may be running.
 func MarkRetired(view View) error {
-	state, err := describe(view)
+	state, err := retiredState(view)
 	if err != nil {
 		return err
 	}
-	_, err = smallfile.Replace(view.FS(), view.Path(fileName), state)
+	_, err = smallfile.Replace(view.FS(), view.Path(retiredName), state)
 	return err
 }
 
 // RetiredSince returns the time at which a journal was marked as retired. It returns the zero time if the journal is not marked, cannot
 // be read, or has had a failover or a roll since.
 func RetiredSince(view View) time.Time {
-	info, err := view.FS().Stat(view.Path(fileName))
+	info, err := view.FS().Stat(view.Path(retiredName))
 	if err != nil {
 		return time.Time{}
 	}
-	marked, readErr := smallfile.Read(view.FS(), view.Path(fileName))
-	state, err := describe(view)
+	marked, readErr := smallfile.Read(view.FS(), view.Path(retiredName))
+	state, err := retiredState(view)
 	if cmp.Or(readErr, err) != nil || !bytes.Equal(marked, state) {
 		return time.Time{}
 	}
 	return info.ModTime()
 }
 
-// describe returns the content of gojn.retired for the journal's present state.
-func describe(view View) ([]byte, error) {
+// retiredState returns the content of gojn.retired for the journal's present state.
+func retiredState(view View) ([]byte, error) {
 	c, err := view.Contents()
 	var newest TxID
 	for _, s := range c.Segments {

@@ -92,6 +92,20 @@ func (v View) analyze() (diskState, error) {
 	return diskRecoverRollback, nil
 }
 
+// CurrentAfterStart returns the path of the directory that a start would serve as current/, once it has completed or undone an
+// interrupted upgrade or rollback. It returns "" if the journal is not formatted.
+func (v View) CurrentAfterStart() (string, error) {
+	switch state, err := v.analyze(); {
+	case err != nil || state == diskNotFormatted:
+		return "", err
+	case state == diskRecoverUpgrade:
+		return v.Path(PreviousTmpName), nil
+	case state == diskRecoverRollback:
+		return v.Path(RemovedTmpName), nil
+	}
+	return v.CurrentDir(), nil
+}
+
 // load reads the directory from disk: it completes or undoes what a crash or an error interrupted, reads VERSION and lists the
 // segments. If it fails the state is NotFormatted and Problem has the reason.
 func (d *Dir) load() error {

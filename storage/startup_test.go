@@ -291,7 +291,7 @@ func TestOpenRemovesLeftovers(t *testing.T) {
 
 // TestOpenWithoutARoot: a missing root is neither locked nor created (StorageState.NON_EXISTENT).
 func TestOpenWithoutARoot(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	d := st.MustOpen(t, mem)
 	if d.State() != storage.NonExistent || d.Problem() != nil {
 		t.Errorf("%v %v", d.State(), d.Problem())

@@ -302,7 +302,7 @@ func TestFinalizeUpgradeRepeated(t *testing.T) {
 
 // TestUpgradeCallsWithoutARoot: on a missing journal, the upgrade and rollback calls return the same errors as Java and create nothing.
 func TestUpgradeCallsWithoutARoot(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	d := st.MustOpen(t, mem)
 	st.WantError(t, d.PreUpgrade(), javaerr.IllegalState, "Current directory must exist for preupgrade.")
 	st.WantError(t, d.Upgrade(st.UpgradedInfo), javaerr.IllegalState, "previous.tmp directory must exist for upgrade.")

@@ -35,7 +35,7 @@ func TestFormatVersion(t *testing.T) {
 }
 
 func fsWithVersion(data string) vfs.FS {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	_ = mem.MkdirAll("/r/current", 0o755)
 	_, _ = smallfile.Replace(mem, "/r/current/VERSION", []byte(data))
 	return mem

@@ -51,7 +51,7 @@ func (d *Dir) PutIn() error { return d.add.PutIn.Objection() }
 
 // loadVote reads the vote of a formatted directory.
 func (d *Dir) loadVote() (Vote, error) {
-	vote, outdated, err := d.readVote()
+	vote, outdated, err := d.readVote(d.CurrentDir())
 	if outdated {
 		_ = d.fs.Remove(d.Path(VoteName))
 	}
@@ -68,16 +68,22 @@ func (d *Dir) NoticeVote() {
 		return
 	}
 	if there, _ := Exists(d.data, d.Path(VoteName)); there { // if the file cannot be read, the next start reports the error
-		if vote, _, err := d.readVote(); err == nil && vote.Withheld {
+		if vote, _, err := d.readVote(d.CurrentDir()); err == nil && vote.Withheld {
 			d.vote = vote
 		}
 	}
 }
 
+// ReadVote returns the vote with which the journal would open if its current/ were the directory current; see CurrentAfterStart.
+func (v View) ReadVote(current string) (Vote, error) {
+	vote, _, err := v.readVote(current)
+	return vote, err
+}
+
 // readVote reads the vote from disk, and changes nothing. outdated is true if gojn.vote no longer applies, because a writer has started a
 // segment since the file was written.
-func (v View) readVote() (_ Vote, outdated bool, _ error) {
-	promised, err := Exists(v.fs, v.SegmentPath(PromisedName))
+func (v View) readVote(current string) (_ Vote, outdated bool, _ error) {
+	promised, err := Exists(v.fs, current+"/"+PromisedName)
 	if err != nil || !promised {
 		return Vote{Withheld: err == nil}, false, err
 	}
@@ -88,7 +94,7 @@ func (v View) readVote() (_ Vote, outdated bool, _ error) {
 	if err != nil {
 		return Vote{}, false, err
 	}
-	if writer, _, err := smallfile.ReadPersistentLong(v.fs, v.SegmentPath(WriterName)); err == nil && writer > 0 {
+	if writer, _, err := smallfile.ReadPersistentLong(v.fs, current+"/"+WriterName); err == nil && writer > 0 {
 		return Vote{}, true, nil
 	}
 	if note, ok := strings.CutPrefix(string(text), voteGranted+" "); ok {

@@ -18,7 +18,7 @@ func TestBackupUnit(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(filepath.Dir(unitFile), "gojn-backup.service"))
 	nodetest.Must(t, err)
 	_, hardening, found := strings.Cut(string(node), "\nProtectSystem=full\n")
-	for line := range strings.Lines(strings.ReplaceAll(hardening, " mincore\n", "\n")) {
+	for line := range strings.Lines(hardening) {
 		if line[0] != '#' && !strings.Contains(string(text), "\n"+line) {
 			t.Errorf("no line %s", line)
 		}

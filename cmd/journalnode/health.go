@@ -25,6 +25,7 @@ import (
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
 	"gojn/internal/security/ssl"
+	"gojn/jnserver/health"
 	"gojn/servlet"
 )
 
@@ -56,7 +57,7 @@ URL is verified with the settings in ssl-client.xml.`,
 			jsonFlag(),
 			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second,
 				Usage: "wait at most `DURATION` for the answer, for example 500ms"}),
-		Action: health,
+		Action: checkHealth,
 	}
 }
 
@@ -75,8 +76,8 @@ type nodeHealth struct {
 	Faults fault.List `json:"faults,omitempty"`
 }
 
-// health runs the health command. It queries the nodes concurrently and prints the result for each.
-func health(c *cli.Context) error {
+// checkHealth runs the health command. It queries the nodes concurrently and prints the result for each.
+func checkHealth(c *cli.Context) error {
 	nodes, timeout, err := healthArguments(c)
 	if err != nil {
 		return printHealth(c, []nodeHealth{{Text: err.Error()}})
@@ -151,16 +152,16 @@ func queryHealth(ctx context.Context, node servlet.Client, onlyJournals bool) (s
 	if err != nil {
 		return "", nil, err
 	}
-	var unused servlet.Health
+	var unused health.Node
 	for _, j := range h.Journals {
 		if j.Unused {
 			unused.Journals = append(unused.Journals, j)
 		}
 	}
-	h.Journals = slices.DeleteFunc(h.Journals, func(j servlet.JournalHealth) bool { return j.Unused })
+	h.Journals = slices.DeleteFunc(h.Journals, func(j health.Journal) bool { return j.Unused })
 	// Check each journal's Status as well as its faults, because a newer gojn node may report a journal as degraded for
 	// a reason that this version does not know.
-	degraded := func(j servlet.JournalHealth) bool { return j.Status == "degraded" }
+	degraded := func(j health.Journal) bool { return j.Status == "degraded" }
 	journalsHealthy := h.JournalsOK() && !slices.ContainsFunc(h.Journals, degraded)
 	excused := onlyJournals && journalsHealthy && len(h.Problems()) > 0
 	ok := (status == http.StatusOK && h.Status == "ok") || excused
@@ -201,9 +202,9 @@ func queryHealth(ctx context.Context, node servlet.Client, onlyJournals bool) (s
 
 // faultsOf returns the faults of the journals in h, each prefixed with its journal's name, followed by the faults of
 // the node itself.
-func faultsOf(h servlet.Health) (list fault.List) {
+func faultsOf(h health.Node) (list fault.List) {
 	for _, j := range h.Journals {
-		for _, f := range j.AllFaults() {
+		for _, f := range j.Faults {
 			if f.Kind != fault.SegmentDenied { // It is among the node's faults too.
 				f.Text = j.JournalID + ": " + f.Text
 				list = append(list, f)

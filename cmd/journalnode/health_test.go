@@ -80,18 +80,19 @@ func TestHealthCheckResponses(t *testing.T) {
 			0, "healthy: 2 journals in order"},
 		{"no journals yet", respondWith(200, `{"status":"ok","ready":true,"journals":[]}`), 0, "healthy: 0 journals in order"},
 		{"stopping", respondWith(200, `{"status":"ok","ready":false,"journals":[]}`), 1, "unhealthy: not ready"},
-		{"degraded", respondWith(503, `{"status":"degraded","ready":true,"journals":[{"jid":"a","status":"degraded","openError":"no\nVERSION"},
-			{"jid":"b","status":"degraded","damagedSegments":[{"name":"edits_1-2","reason":"bad checksum"}]},
-			{"jid":"c","status":"degraded","spaceError":"the disk is full"}]}`),
+		{"degraded", respondWith(503, `{"status":"degraded","ready":true,"journals":[
+			{"jid":"a","status":"degraded","faults":[{"kind":"unreadable","text":"no\nVERSION"}]},
+			{"jid":"b","status":"degraded","faults":[{"kind":"damaged","text":"edits_1-2: bad checksum"}]},
+			{"jid":"c","status":"degraded","faults":[{"kind":"diskFull","text":"the disk is full"}]}]}`),
 			1, "unhealthy: degraded (503 Service Unavailable): a: no VERSION; b: edits_1-2: bad checksum; c: the disk is full"},
 		{"outside the active NameNode's segment", respondWith(200, `{"status":"ok","ready":true,"journals":[{"jid":"a","writing":true,"writerError":""},
 			{"jid":"b","writing":false,"notWriting":"until the next roll","writerError":""}],"asked":["x","y"]}`), 0,
 			"healthy: 2 journals in order; not receiving the active NameNode's edits: b: until the next roll; clients requested journals that this node does not have: x; y"},
 		{"a writer was refused", respondWith(503, `{"status":"degraded","ready":true,"journals":[{"jid":"b","notWriting":"refused"},
-			{"jid":"a","writerError":"not writable"}]}`), 1,
+			{"jid":"a","faults":[{"kind":"refusedWriter","text":"not writable"}]}]}`), 1,
 			"unhealthy: degraded (503 Service Unavailable): a: not writable; not receiving the active NameNode's edits: b: refused"},
 		{"names that a terminal obeys", respondWith(503, `{"status":"degraded","ready":true,"journals":[{"jid":"a\u202eb\u009b31m\u001b[2J\u2028\u200bc",
-			"openError":"x\ty"}]}`), 1, `): a\u202eb\u009b31m\x1b[2J \u200bc: x y`},
+			"faults":[{"kind":"unreadable","text":"x\ty"}]}]}`), 1, `): a\u202eb\u009b31m\x1b[2J \u200bc: x y`},
 		{"other fields", respondWith(200, `{"more":[[{"a":[1,{}]}],null],"status":"ok","ready":true,"journals":[{"jid":"a","sync":{"x":[2]}}]}`),
 			0, "healthy: 1 journal in order"},
 		{"too deep", respondWith(200, strings.Repeat(`{"a":[`, 200)), 1, "but does not seem to be a JournalNode"},
@@ -160,7 +161,8 @@ func TestHealthCheckOfJournals(t *testing.T) {
 	}{
 		{"login", `"ready":true,"journals":[{"jid":"a"}],` + login, 0, "no Kerberos ticket: refused"},
 		{"download", `"ready":true,"journals":[{"jid":"a"}],` + download, 0, "cannot download segments from jn2:8485: SHA1"},
-		{"also a journal", `"ready":true,"journals":[{"jid":"a","spaceError":"full"}],` + login, 1, "a: full; no Kerberos ticket: refused"},
+		{"also a journal", `"ready":true,"journals":[{"jid":"a","faults":[{"kind":"diskFull","text":"full"}]}],` + login,
+			1, "a: full; no Kerberos ticket: refused"},
 		{"stopping", `"ready":false,"journals":[],` + login, 1, "unhealthy: "},
 		{"for an unknown reason", `"ready":true,"journals":[{"jid":"a"}]`, 1, "unhealthy: degraded"},
 		{"a journal, for an unknown reason", `"ready":true,"journals":[{"jid":"a","status":"degraded"}],` + login, 1, "unhealthy: degraded"},
@@ -194,7 +196,7 @@ func TestHealthCheckMultipleURLs(t *testing.T) {
 	}
 	well := node(respondWith(200, `{"status":"ok","ready":true,"journals":[{"jid":"a"}]}`))
 	also := node(respondWith(200, `{"status":"ok","ready":true,"journals":[]}`))
-	ill := node(respondWith(503, `{"status":"degraded","ready":true,"journals":[{"jid":"a","openError":"gone"}]}`))
+	ill := node(respondWith(503, `{"status":"degraded","ready":true,"journals":[{"jid":"a","faults":[{"kind":"unreadable","text":"gone"}]}]}`))
 	dead := "http://" + nodetest.FreePort(t)
 	for _, c := range []struct {
 		urls []string
@@ -235,7 +237,7 @@ func TestHealthCheckInQuorum(t *testing.T) {
 		{respondWith(503, `{"inQuorum":false,"reason":"a: not known yet","journals":[]}`), 1, "not in quorum: a: not known yet"},
 		{respondWith(200, `{"inQuorum":false,"reason":"odd"}`), 1, "not in quorum: odd"},
 		{respondWith(503, `{"inQuorum":true,"reason":"odd"}`), 1, "not in quorum: odd"},
-		{respondWith(404, "<html>Not Found"), 1, "has no /in-quorum (404 Not Found): it runs an older gojn, or the Java JournalNode"},
+		{respondWith(404, "<html>Not Found"), 1, "has no /in-quorum (404 Not Found): it runs the Java JournalNode"},
 		{respondWith(200, `{"status":"ok","ready":true}`), 1, "but does not seem to be a JournalNode"},
 		{respondWith(503, `no backend`), 1, "but does not seem to be a JournalNode"},
 	} {

@@ -69,7 +69,7 @@ func TestSandbox(t *testing.T) {
 
 	t.Run("the names for 219 allow no more to a later systemd", func(t *testing.T) {
 		unit := filepath.Join(t.TempDir(), "unit")
-		nodetest.WriteFile(t, unit, "SystemCallFilter=@system-service mincore\n")
+		nodetest.WriteFile(t, unit, "SystemCallFilter=@system-service\n")
 		want := readUnitFilter(t, unit, true).allowed
 		for _, name := range filter.allowed {
 			if !slices.Contains(want, name) {

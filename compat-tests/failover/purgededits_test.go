@@ -10,7 +10,7 @@ import (
 	"gojn/compat-tests/internal/hacluster"
 	"gojn/compat-tests/internal/harness"
 	"gojn/internal/testing/nodetest"
-	"gojn/servlet"
+	"gojn/jnserver/health"
 )
 
 // TestRequestForPurgedEdits: the nodes report a NameNode that requests purged edits only if its fsimage is too old, and only
@@ -31,7 +31,7 @@ func gapInEditLog(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	const line = "a NameNode asks for edits that are purged"
 	naming := func() (nodes int) {
 		for _, j := range u.Journals {
-			var h servlet.Health
+			var h health.Node
 			_, body := nodetest.Get(t, "http://"+j.HTTP+"/health")
 			check(t, json.Unmarshal([]byte(body), &h))
 			if !h.JournalsOK() || h.Journals[0].LastPurge.IsZero() {

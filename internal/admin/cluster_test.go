@@ -35,7 +35,7 @@ func TestOnlyLocal(t *testing.T) {
 		"two namesakes here":         {here + "a", "qjournal://127.0.0.1:8485;127.0.0.1:9485/a", "a", "east west"},
 		"two namesakes elsewhere":    {elsewhere + "a", "qjournal://127.0.0.1:9486/a", "a", "east west"},
 	} {
-		disk := memfs.NewMem()
+		disk := memfs.New()
 		for jid := range strings.FieldsSeq(c.dirs) {
 			errtest.Must(t, disk.MkdirAll("/edits/"+jid+"/current", 0o755))
 		}

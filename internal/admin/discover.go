@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
 	"gojn/servlet"
@@ -281,10 +282,10 @@ func (c *Cluster) fillActivity(ctx context.Context, client servlet.Client, peer 
 	if err := client.Beans(ctx, "Journal-*", &beans); err != nil {
 		return err
 	}
-	health, _, errHealth := client.Health(ctx) // the Java JournalNode has no /health
+	reported, _, errHealth := client.Health(ctx) // the Java JournalNode has no /health
 	mayBeOpen := func(jid string) bool {
 		if errHealth == nil {
-			return slices.ContainsFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid && j.Writing })
+			return slices.ContainsFunc(reported.Journals, func(j health.Journal) bool { return j.JournalID == jid && j.Writing })
 		}
 		if !c.canUseRPC() {
 			return true
@@ -304,7 +305,7 @@ func (c *Cluster) fillActivity(ctx context.Context, client servlet.Client, peer 
 			found[jid] = activity
 		}
 	}
-	for _, j := range health.Journals {
+	for _, j := range reported.Journals {
 		if _, unnamed := found[j.JournalID]; unnamed && !j.RetiredAt.IsZero() {
 			found[j.JournalID] = journalActivity{retiredAt: j.RetiredAt}
 		}

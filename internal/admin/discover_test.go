@@ -16,8 +16,8 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
-	"gojn/servlet"
 )
 
 // TestFindJournals_Java: an unconfigured journal on a Java JournalNode is added if it is being written, and reported as
@@ -111,7 +111,7 @@ func TestQueryHTTP_ClosedJournal(t *testing.T) {
 func nodeWithNS2(age time.Duration) *fakeNode {
 	bean := object{"name": "name=Journal-ns2", "BatchesWritten": 1, "LastJournalTimestamp": time.Now().Add(-age).UnixMilli()}
 	return &fakeNode{journals: formatted("ns1", "ns2"), beans: map[string][]object{"Journal-*": {bean}},
-		health: servlet.JournalHealth{JournalID: "ns2", Writing: true}}
+		health: health.Journal{JournalID: "ns2", Writing: true}}
 }
 
 func recordNotes(c *Cluster) *[]string {

@@ -40,6 +40,7 @@
 //	site.go          their configured addresses
 //	nameservice.go   which nameservice writes a journal
 //	namenodes.go     their state
+//	tailer.go        how a standby follows the edit log
 //	ownlist.go       the JournalNodes that they actually use
 //	caller.go        authenticated connections
 //	rolledits.go     rolling the edit log, and querying the last synced txid

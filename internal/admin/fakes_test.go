@@ -24,9 +24,9 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	pb "gojn/qjournalpb"
-	"gojn/servlet"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )
@@ -86,7 +86,7 @@ type fakeNode struct {
 	journals  string   // the attribute JournalsStatus
 	published []string // the attribute StorageInfos
 	batches   int
-	health    servlet.JournalHealth
+	health    health.Journal
 	refusal   string                  // replaces the response to a request with the wrong namespace
 	files     map[string][]byte       // segments by first txid
 	beans     map[string][]object     // additional beans by name
@@ -119,7 +119,7 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		n.getJournal(w, r)
 	case path == "/health" && !n.java:
 		n.healthRequests.Add(1)
-		respondJSON(w, servlet.Health{Status: "ok", Ready: true, Journals: []servlet.JournalHealth{n.health}})
+		respondJSON(w, health.Node{Status: "ok", Ready: true, Journals: []health.Journal{n.health}})
 	case path == "/segments" && !n.java:
 		n.segmentsRequests.Add(1)
 		_, _ = io.WriteString(w, `{"committed":10,"finalized":[[1,5],[6,10]]}`)

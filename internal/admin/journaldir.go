@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"gojn/internal/admin/javanode"
 	"gojn/jnserver/peers"
 )
 
@@ -26,12 +27,12 @@ func (c *Cluster) JournalDir(ctx context.Context, n Node, j peers.Journal) strin
 	}
 	var bean struct{ Directory string }
 	if n.Kind != Java {
-		_, _ = client.Bean(ctx, "JournalNodeWriter-"+j.ID, &bean) // older gojn releases do not report the directory
+		_, _ = client.Bean(ctx, "JournalNodeWriter-"+j.ID, &bean) // a Java JournalNode has no such bean
 	}
 	if dir := cmp.Or(bean.Directory, fromError); dir != "" {
 		return dir
 	}
-	pages, err := ReadHTTPInfo(ctx, client)
+	pages, err := javanode.ReadHTTPInfo(ctx, client)
 	if err != nil {
 		return ""
 	}
@@ -65,7 +66,7 @@ var (
 
 // dirInConf returns the directory of journal j according to a node's running configuration, or "" if the configuration
 // is ambiguous.
-func dirInConf(pages *HTTPInfo, kind Kind, j peers.Journal) string {
+func dirInConf(pages *javanode.HTTPInfo, kind Kind, j peers.Journal) string {
 	const key = "dfs.journalnode.edits.dir"
 	dir := pages.Conf[key].Text
 	if kind == Gojn || !singleEditsDirRelease.MatchString(pages.Release) {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"testing"
 
+	"gojn/internal/admin/javanode"
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/peers"
 )
@@ -26,9 +27,9 @@ func TestDirInConf(t *testing.T) {
 		{"3.4.2", "a", "/${unknown}", "", ""},
 	} {
 		const key = "dfs.journalnode.edits.dir"
-		pages := &HTTPInfo{Release: c.release, Conf: map[string]Value{key: {Text: c.all}, key + ".perm": {Text: "700"}}}
+		pages := &javanode.HTTPInfo{Release: c.release, Conf: map[string]javanode.Value{key: {Text: c.all}, key + ".perm": {Text: "700"}}}
 		if c.own != "" {
-			pages.Conf[key+".a"] = Value{Text: c.own}
+			pages.Conf[key+".a"] = javanode.Value{Text: c.own}
 		}
 		if got := dirInConf(pages, Java, peers.Journal{ID: "ns1", Nameservice: c.nameservice}); got != c.want {
 			t.Errorf("%+v: %q", c, got)
@@ -75,9 +76,9 @@ func TestJournalDir(t *testing.T) {
 
 // TestDirInConf_ManyNameservices: the keys of other nameservices do not hide the journal's own key, in any order.
 func TestDirInConf_ManyNameservices(t *testing.T) {
-	pages := &HTTPInfo{Conf: map[string]Value{}}
+	pages := &javanode.HTTPInfo{Conf: map[string]javanode.Value{}}
 	for i := range 20 {
-		pages.Conf[fmt.Sprint("dfs.journalnode.edits.dir.ns", i)] = Value{Text: fmt.Sprint("/disk", i)}
+		pages.Conf[fmt.Sprint("dfs.journalnode.edits.dir.ns", i)] = javanode.Value{Text: fmt.Sprint("/disk", i)}
 	}
 	for i := range 20 {
 		if got := dirInConf(pages, Gojn, peers.Journal{ID: "j", Nameservice: fmt.Sprint("ns", i)}); got != fmt.Sprintf("/disk%d/j", i) {

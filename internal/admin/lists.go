@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/admin/javanode"
 	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver/peers"
 )
@@ -73,7 +74,7 @@ func (c *Cluster) NameNodeUses(ctx context.Context, n NameNode, nodes []peers.Pe
 	if err != nil {
 		return false, err
 	}
-	conf, err := ReadConf(ctx, client)
+	conf, err := javanode.ReadConf(ctx, client)
 	// NameNode.initializeGenericKeys has put the NameNode's own value into the key without a suffix.
 	return c.SameNodes(ctx, peers.NodesOf(conf[sharedEditsKey].Text), nodes), err
 }
@@ -89,7 +90,7 @@ func (c *Cluster) QueryLists(ctx context.Context, n Node) (RunningLists, error) 
 	if err != nil {
 		return nil, err
 	}
-	conf, err := ReadConf(ctx, client)
+	conf, err := javanode.ReadConf(ctx, client)
 	if err == nil && len(conf) == 0 {
 		err = errors.New(client.URL + "/conf is empty")
 	}

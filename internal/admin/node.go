@@ -11,9 +11,9 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -72,7 +72,7 @@ type Node struct {
 	// Overlap, if not nil, describes two segments on the node that share txids. Listed is then false.
 	Overlap *storage.Overlap `json:"-"`
 	// Health is the journal's entry in a gojn node's /health response.
-	Health *servlet.JournalHealth `json:"health,omitempty"`
+	Health *health.Journal `json:"health,omitempty"`
 	// Clock is the time of the HTTP response on the node's own clock, or zero if it is unknown.
 	Clock time.Time `json:"-"`
 
@@ -145,7 +145,7 @@ func (n Node) unformatted() bool {
 // faults returns the faults that can be inferred from this node alone, including its failure to respond.
 func (n Node) faults() (list fault.List) {
 	if n.Health != nil {
-		list = slices.Clone(n.Health.AllFaults())
+		list = slices.Clone(n.Health.Faults)
 	}
 	add := func(kind fault.Kind, text string) { list = list.With(kind, errors.New(text)) }
 	switch {
@@ -166,16 +166,12 @@ func (n Node) faults() (list fault.List) {
 	if n.Overlap != nil {
 		add(fault.Overlap, "has the overlapping segments "+n.Overlap.Older+" and "+n.Overlap.Newer)
 	}
-	i := slices.IndexFunc(list, func(f fault.Fault) bool { return f.Text == n.openSegmentDamage() })
-	if i >= 0 && list[i].Kind == fault.Damaged {
-		list[i].Kind = fault.OpenDamaged // older gojn releases do not report this kind
-	}
 	return append(list, n.NodeFaults...)
 }
 
 // NodeJournals converts the node's state to the form that package quorum uses to plan the undoing of a format.
 func (n Node) NodeJournals() quorum.NodeJournals {
-	h := cmp.Or(n.Health, &servlet.JournalHealth{})
+	h := cmp.Or(n.Health, &health.Journal{})
 	if n.Error != "" || h.OpenError != "" {
 		return quorum.NodeJournals{Name: n.Address, Silent: true}
 	}

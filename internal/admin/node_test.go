@@ -13,9 +13,9 @@ import (
 	"gojn/internal/fault"
 	"gojn/internal/security/ssl"
 	"gojn/internal/testing/errtest"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -40,11 +40,12 @@ func TestUnusableNode(t *testing.T) {
 		node Node
 		want fault.Kind
 	}{
-		"unresponsive":           {Node{Formatted: true, Votes: true, Error: "timeout"}, fault.Silent},
-		"unformatted":            {Node{}, fault.Unformatted},
-		"broken":                 {Node{Broken: true, Error: "bad"}, fault.Unreadable},
-		"broken, not in health":  {Node{Broken: true, Error: "bad", Health: &servlet.JournalHealth{}}, fault.Unreadable},
-		"broken, also in health": {Node{Broken: true, Error: "bad", Health: &servlet.JournalHealth{OpenError: "empty"}}, fault.Unreadable},
+		"unresponsive":          {Node{Formatted: true, Votes: true, Error: "timeout"}, fault.Silent},
+		"unformatted":           {Node{}, fault.Unformatted},
+		"broken":                {Node{Broken: true, Error: "bad"}, fault.Unreadable},
+		"broken, not in health": {Node{Broken: true, Error: "bad", Health: &health.Journal{}}, fault.Unreadable},
+		"broken, also in health": {Node{Broken: true, Error: "bad",
+			Health: &health.Journal{OpenError: "empty", Faults: fault.List{{Kind: fault.NoAccess, Text: "empty"}}}}, fault.NoAccess},
 	} {
 		if got := test.node.QuorumNode(); got.VotingState != quorum.Silent || len(got.Faults) != 1 || got.Faults[0].Kind != test.want {
 			t.Errorf("%s: %+v", name, got)
@@ -98,8 +99,8 @@ func TestPollClassifiesFailures(t *testing.T) {
 
 var errNotFormatted = javaerr.New(javaerr.JournalNotFormatted, "not formatted")
 
-func writingSegment(first int64) servlet.JournalHealth {
-	return servlet.JournalHealth{Writing: true, WritingSegment: &first}
+func writingSegment(first int64) health.Journal {
+	return health.Journal{Writing: true, WritingSegment: new(storage.TxID(first))}
 }
 
 // TestPollFindsWritingAndVote: a gojn node reports whether it writes and votes. A Java JournalNode always votes, and its
@@ -111,9 +112,9 @@ func TestPollFindsWritingAndVote(t *testing.T) {
 		votes   bool
 	}{
 		"writing":            {&fakeNode{inProgress: true, health: writingSegment(11)}, WritingYes, true},
-		"no longer writing":  {&fakeNode{health: servlet.JournalHealth{WritingSegment: new(int64(11))}}, WritingNo, true},
+		"no longer writing":  {&fakeNode{health: health.Journal{WritingSegment: new(storage.TxID(11))}}, WritingNo, true},
 		"restarted, no HTTP": {&fakeNode{inProgress: true, httpDown: true}, WritingNo, true},
-		"wiped":              {&fakeNode{health: servlet.JournalHealth{VoteError: "wiped"}}, WritingNo, false},
+		"wiped":              {&fakeNode{health: health.Journal{VoteError: "wiped"}}, WritingNo, false},
 		"Java, writing":      {&fakeNode{java: true, inProgress: true, batches: 1}, WritingYes, true},
 		"Java, restarted":    {&fakeNode{java: true, inProgress: true}, WritingUnknown, true},
 		"Java, finalized":    {&fakeNode{java: true, batches: 1}, WritingNo, true},
@@ -222,7 +223,7 @@ func TestOpenSegmentDamage(t *testing.T) {
 		{Node{Segments: finalized, Segment: 16}, storage.InProgressName(11), false},
 		{Node{Segments: finalized}, storage.FinalizedName(11, 15), false},
 	} {
-		test.node.Health = &servlet.JournalHealth{DamagedSegments: []servlet.DamagedSegment{{Name: test.damaged}}}
+		test.node.Health = &health.Journal{DamagedSegments: []health.DamagedSegment{{Name: test.damaged}}}
 		if got := test.node.openSegmentDamage(); (got != "") != test.want {
 			t.Errorf("%+v: %q", test, got)
 		}
@@ -231,7 +232,7 @@ func TestOpenSegmentDamage(t *testing.T) {
 
 // TestUnreadableEpochs: -1 in /jmx is never taken for an epoch, and calls for a repair only if the node confirms the fault.
 func TestUnreadableEpochs(t *testing.T) {
-	unreadable := &servlet.JournalHealth{OpenError: "last-promised-epoch is empty"}
+	unreadable := &health.Journal{OpenError: "last-promised-epoch is empty"}
 	for name, test := range map[string]struct {
 		node   Node
 		want   string // the beginning of the error
@@ -240,7 +241,7 @@ func TestUnreadableEpochs(t *testing.T) {
 		"gojn":                   {Node{Formatted: true, Listed: true, Promised: -1, Health: unreadable}, unreadable.OpenError, true},
 		"Java, without a keytab": {Node{Formatted: true, Writer: -1}, "reports no epoch", false},
 		"Java, just formatted":   {node: Node{Formatted: true, Listed: true, Promised: 1, Writer: -1}},
-		"gojn, just formatted":   {node: Node{Formatted: true, Listed: true, Writer: -1, Health: &servlet.JournalHealth{}}},
+		"gojn, just formatted":   {node: Node{Formatted: true, Listed: true, Writer: -1, Health: &health.Journal{}}},
 		"never written":          {node: Node{Formatted: true}},
 		"not formatted":          {node: Node{Promised: -1, Writer: -1}},
 		"another error":          {Node{Formatted: true, Promised: -1, Error: "timeout"}, "timeout", false},

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
 	"gojn/servlet"
@@ -49,7 +50,7 @@ func (n Node) MayHaveUnlistedEdits() bool {
 }
 
 func (n Node) lastSegmentCorrupt() bool {
-	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
+	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d health.DamagedSegment) bool {
 		s, _ := storage.ParseSegmentName(d.Name)
 		return s.Last > n.Last || (s.InProgress && s.First >= n.Segment)
 	})
@@ -196,7 +197,7 @@ func (o *OpenSegment) fetch(ctx context.Context, n Node, jid string) (_ *Copy, e
 		}
 	}()
 	body := io.Reader(notifyingReader{resp.Body, func() { stalled.Reset(limit) }})
-	if resp.Header.Get(servlet.OffsetHeader) == "" { // the Java JournalNode and older gojn releases ignore the offset
+	if resp.Header.Get(servlet.OffsetHeader) == "" { // the Java JournalNode ignores the offset
 		if _, err := io.CopyN(io.Discard, body, offset); err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}

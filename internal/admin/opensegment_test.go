@@ -21,7 +21,7 @@ import (
 	"gojn/internal/daemon"
 	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
-	"gojn/servlet"
+	"gojn/jnserver/health"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -196,7 +196,7 @@ func TestCorruptSegmentMayHideEdits(t *testing.T) {
 		{6, storage.InProgressName(6), true},
 		{6, storage.InProgressName(1), false},
 	} {
-		health := &servlet.JournalHealth{DamagedSegments: []servlet.DamagedSegment{{Name: test.damaged}}}
+		health := &health.Journal{DamagedSegments: []health.DamagedSegment{{Name: test.damaged}}}
 		if got := (admin.Node{Segment: test.open, Last: 10, Health: health}).MayHaveUnlistedEdits(); got != test.want {
 			t.Errorf("%+v: %t", test, got)
 		}

@@ -16,6 +16,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
 	"gojn/servlet"
@@ -87,7 +88,7 @@ func (c *Cluster) queryNode(ctx context.Context, peer peers.Peer, j peers.Journa
 // brokenJournalHealth returns the health of a journal that the node cannot open. Such a node does not report its HTTP
 // address, so the result is nil unless the node runs gojn and serves HTTP on the configured port or at one of
 // Options.URLs.
-func (c *Cluster) brokenJournalHealth(ctx context.Context, n Node, jid string) *servlet.JournalHealth {
+func (c *Cluster) brokenJournalHealth(ctx context.Context, n Node, jid string) *health.Journal {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
 	_ = c.queryHTTP(ctx, &n, jid) // the caller has already recorded the RPC error
@@ -165,10 +166,10 @@ func (c *Cluster) queryHTTP(ctx context.Context, n *Node, jid string) error {
 		n.Namespace.ClusterID = info.ClusterIDs[0]
 	}
 	if n.Kind != Java {
-		health, status, err := healthOf(ctx, client)
+		reported, status, err := healthOf(ctx, client)
 		switch {
 		case err == nil:
-			err = n.applyHealth(ctx, client, health, jid)
+			err = n.applyHealth(ctx, client, reported, jid)
 			if n.Overlap != nil {
 				// The segment list is incomplete: it omits an in-progress segment that starts inside a finalized
 				// segment.
@@ -195,16 +196,16 @@ func (c *Cluster) queryHTTP(ctx context.Context, n *Node, jid string) error {
 	return nil
 }
 
-func (n *Node) applyHealth(ctx context.Context, client servlet.Client, health servlet.Health, jid string) error {
+func (n *Node) applyHealth(ctx context.Context, client servlet.Client, reported health.Node, jid string) error {
 	n.Kind = Gojn
-	n.Release = health.Release
+	n.Release = reported.Release
 	n.Writing = WritingNo
 	// An overlap concerns a single journal, so it is not a fault of the whole node.
-	n.NodeFaults = slices.DeleteFunc(slices.Clone(health.AllFaults()), func(f fault.Fault) bool {
+	n.NodeFaults = slices.DeleteFunc(slices.Clone(reported.AllFaults()), func(f fault.Fault) bool {
 		return f.Kind == fault.Overlap || f.Kind == fault.SegmentDenied // These belong to one journal.
 	})
-	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
-		n.Health = &health.Journals[i]
+	if i := slices.IndexFunc(reported.Journals, func(j health.Journal) bool { return j.JournalID == jid }); i >= 0 {
+		n.Health = &reported.Journals[i]
 		n.Votes = n.Formatted && n.Health.VoteError == ""
 		n.Overlap = cmp.Or(n.Health.Overlap, n.Overlap)
 		if first := n.Health.WritingSegment; n.Health.Writing && first != nil {
@@ -212,13 +213,13 @@ func (n *Node) applyHealth(ctx context.Context, client servlet.Client, health se
 			n.Segment = cmp.Or(n.Segment, storage.TxID(*first))
 		}
 	}
-	if !health.Ready {
+	if !reported.Ready {
 		return errors.New("the node is stopping")
 	}
 	if n.Listed || !n.Formatted {
 		return nil
 	}
-	// If listing fails, either the node runs an older gojn release or its health already reports the reason.
+	// If listing fails, the node's health already reports the reason.
 	if list, err := client.Segments(ctx, jid); err == nil {
 		n.Listed = true
 		n.Committed = max(list.Committed, 0)

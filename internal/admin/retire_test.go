@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"gojn/internal/testing/nodetest"
-	"gojn/servlet"
+	"gojn/jnserver/health"
 )
 
 // TestCheckAbandoned: a journal is abandoned only if no NameNode is running, a majority responds, and no node has had a call for two
@@ -32,7 +32,7 @@ func TestCheckAbandoned(t *testing.T) {
 		"the period is invalid": {silence: 3 * time.Minute, period: "soon", want: recent},
 	} {
 		runWithFakeClock(t, name, func(t *testing.T) {
-			called := servlet.JournalHealth{LastCall: &servlet.WriterCall{Client: "10.0.0.1", At: time.Now().Add(-c.silence)}}
+			called := health.Journal{LastCall: &health.WriterCall{Client: "10.0.0.1", At: time.Now().Add(-c.silence)}}
 			nodes := []*fakeNode{{down: c.down > 0}, {down: c.down > 1}, {health: called}}
 			cluster := fakeCluster{nodes: nodes, nameNode: c.nameNode, noRPC: true, keys: []string{"dfs.ha.log-roll.period", c.period}}.open(t)
 			if err := cluster.CheckAbandoned(t.Context(), cluster.Journals[0]); !errorMatches(err, c.want) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/servlet"
 )
@@ -16,7 +17,7 @@ type sharedHealthKey struct{}
 
 type fetchedHealth struct {
 	once   sync.Once
-	health servlet.Health
+	health health.Node
 	status int
 	err    error
 }
@@ -35,7 +36,7 @@ func (s *SharedHealth) ForFirstPoll(poll Poller) Poller {
 }
 
 // healthOf calls client.Health. If ctx carries a SharedHealth, the result is cached there and reused.
-func healthOf(ctx context.Context, client servlet.Client) (health servlet.Health, status int, err error) {
+func healthOf(ctx context.Context, client servlet.Client) (_ health.Node, status int, err error) {
 	shared, ok := ctx.Value(sharedHealthKey{}).(*SharedHealth)
 	if !ok {
 		return client.Health(ctx)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// tailerMargin allows for the time that a roll and a read take, and for the ten seconds for which Hadoop caches metrics.
-const tailerMargin = 20 * time.Second
+// justLoaded is how long after its last edit a standby's settings are not worth a request.
+const justLoaded = 10 * time.Second
 
 // A Tailer describes how a standby NameNode follows the edit log (Java EditLogTailer). The durations are measured on the
 // NameNode's own clock, and are 0 if unknown.
@@ -17,23 +17,19 @@ type Tailer struct {
 	// SinceLoad is the time since the standby last applied an edit, or since it became a standby.
 	SinceLoad       time.Duration
 	SinceCheckpoint time.Duration
-	// Limit is twice the time that the standby's settings allow for a roll and a read, plus a margin.
-	Limit        time.Duration
+	// Period is the longest time that the standby's settings allow for asking for a roll and then reading the segment.
+	Period       time.Duration
 	AsksForRolls bool
 	// SavesLegacyImage is set if the standby writes a second image after each checkpoint. It reads no edits during that time.
 	SavesLegacyImage bool
 }
-
-// IsStalled reports whether the standby has applied nothing for longer than its settings explain. That alone is no fault: it
-// may be saving a checkpoint, or have nothing to read.
-func (t Tailer) IsStalled() bool { return t.SinceLoad > t.Limit }
 
 // queryTailer returns the state of a standby's tailer. To save a request, it returns the zero value if the standby has just
 // applied an edit.
 func (c *Cluster) queryTailer(ctx context.Context, n NameNode) Tailer {
 	var millis int64
 	err := c.NameNodeAttribute(ctx, n.URL, "FSNamesystem", "MillisSinceLastLoadedEdits", &millis)
-	if err != nil || millis <= tailerMargin.Milliseconds() {
+	if err != nil || millis <= justLoaded.Milliseconds() {
 		return Tailer{}
 	}
 	conf, err := c.getFromNameNode(ctx, n.URL, "/conf")
@@ -89,7 +85,7 @@ func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
 	tail, tailOK := parsePeriod(values["dfs.ha.tail-edits.period"])
 	backoff, backoffOK := parsePeriod(values[backoffKey])
 	return Tailer{
-		Limit:            2*(max(roll, 0)+max(tail, backoff, 0)) + tailerMargin,
+		Period:           max(roll, 0) + max(tail, backoff, 0),
 		AsksForRolls:     roll >= 0,
 		SavesLegacyImage: values["dfs.namenode.legacy-oiv-image.dir"] != "",
 	}, rollOK && tailOK && backoffOK

@@ -20,12 +20,12 @@ func TestTailerSettings(t *testing.T) {
 		conf map[string]string
 		want Tailer // zero if the settings are not understood
 	}{
-		{periods("120", "60"), Tailer{Limit: 380 * time.Second, AsksForRolls: true}},
-		{periods(" 2M ", "60s", backoff, "-1"), Tailer{Limit: 380 * time.Second, AsksForRolls: true}},
-		{periods("0", "0ms", backoff, "10s"), Tailer{Limit: 40 * time.Second, AsksForRolls: true}},
-		{periods("-9999999d", "500ms"), Tailer{Limit: 21 * time.Second}},
-		{periods("-1", "1d", "dfs.namenode.legacy-oiv-image.dir", "/oiv"), Tailer{Limit: 48*time.Hour + 20*time.Second, SavesLegacyImage: true}},
-		{periods("365d", "0"), Tailer{Limit: 730*24*time.Hour + 20*time.Second, AsksForRolls: true}},
+		{periods("120", "60"), Tailer{Period: 180 * time.Second, AsksForRolls: true}},
+		{periods(" 2M ", "60s", backoff, "-1"), Tailer{Period: 180 * time.Second, AsksForRolls: true}},
+		{periods("0", "0ms", backoff, "10s"), Tailer{Period: 10 * time.Second, AsksForRolls: true}},
+		{periods("-9999999d", "500ms"), Tailer{Period: 500 * time.Millisecond}},
+		{periods("-1", "1d", "dfs.namenode.legacy-oiv-image.dir", "/oiv"), Tailer{Period: 24 * time.Hour, SavesLegacyImage: true}},
+		{periods("365d", "0"), Tailer{Period: 365 * 24 * time.Hour, AsksForRolls: true}},
 		{conf: periods("${roll}", "60")},
 		{conf: periods("120", "")},
 		{conf: periods("120", "60", backoff, "1sm")},
@@ -47,9 +47,9 @@ func TestQueryTailer(t *testing.T) {
 		checkpoint time.Time
 		want       Tailer
 	}{
-		{periods("-1", "5"), time.Hour, clock.Add(-time.Minute), Tailer{SinceLoad: time.Hour, SinceCheckpoint: time.Minute, Limit: 30 * time.Second}},
-		{periods("-1", "5"), time.Hour, time.Time{}, Tailer{SinceLoad: time.Hour, Limit: 30 * time.Second}},
-		{conf: periods("-1", "5"), sinceLoad: tailerMargin},
+		{periods("-1", "5"), time.Hour, clock.Add(-time.Minute), Tailer{SinceLoad: time.Hour, SinceCheckpoint: time.Minute, Period: 5 * time.Second}},
+		{periods("-1", "5"), time.Hour, time.Time{}, Tailer{SinceLoad: time.Hour, Period: 5 * time.Second}},
+		{conf: periods("-1", "5"), sinceLoad: justLoaded},
 		{conf: periods("-1", "soon"), sinceLoad: time.Hour},
 		{conf: nil, sinceLoad: time.Hour},
 	} {

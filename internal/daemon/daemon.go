@@ -57,7 +57,7 @@ type Daemon struct {
 	systemd     *systemd // nil unless a service manager started the process
 
 	// The access rules and keystores can be reloaded while the node runs.
-	access    *security.Rules
+	access    *security.Access
 	serverTLS *ssl.NodeServer // nil if HTTPS is disabled
 	clientTLS *ssl.NodeClient
 	reloadMu  sync.Mutex
@@ -77,7 +77,7 @@ func (o Options) start(
 	d := &Daemon{startTime: time.Now(), serverErrors: make(chan error, 3), stopGrace: stopGrace, stopTimeout: stopTimeout}
 	log.Info("STARTUP_MSG: Starting JournalNode", "version", o.Build, "pid", os.Getpid())
 	var err error
-	if d.access, err = security.NewRules(s, log); err != nil {
+	if d.access, err = security.NewAccess(s, log); err != nil {
 		return nil, err
 	}
 	logDescriptors(s, log)
@@ -98,7 +98,7 @@ func (o Options) start(
 			return nil, err
 		}
 	}
-	if d.clientTLS, err = security.NewTLS(s, log); err != nil {
+	if d.clientTLS, err = security.NewClientTLS(s, log); err != nil {
 		return nil, err
 	}
 	fetchers := security.NewFetchers(s, d.clientTLS, d.access.Credentials(), o.Dial, log)
@@ -218,7 +218,7 @@ func (d *Daemon) initServers(
 	handlerConf := d.handlerConfig(s, conf, log)
 	handlerConf.Access = d.access.HTTP()
 	if s.Monitoring.UsePropertiesFiles {
-		d.means.SkipPrefix = "Rpc" // package rpcmetrics already keeps separate RPC averages for each sink
+		d.means.SkipPrefix = "Rpc" // monitor.RPCMetrics already keeps separate RPC averages for each sink
 		handlerConf.Beans = d.means.Reader(handlerConf.Beans)
 	}
 	d.http = newHTTPServer(s, handlerConf, log)

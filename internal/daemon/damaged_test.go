@@ -55,7 +55,7 @@ func TestCorruptSegmentIsRepairedFromPeer(t *testing.T) {
 		corruptAndDownload(t, n, path, "5")
 		n.log.Await(t, nil, 1, "a damaged segment cannot be repaired", filepath.Base(path), "127.0.0.1:1")
 		answer, health := nodetest.Get(t, n.webURL+"/health")
-		saysSo := strings.Contains(health, `"repairFailed": true`) && strings.Contains(health, "not repaired: no copy") // fsck 1.0.0 matches this text
+		saysSo := strings.Contains(health, `"repairFailed": true`) && strings.Contains(health, "not repaired: no copy")
 		if answer.StatusCode != http.StatusServiceUnavailable || !saysSo {
 			t.Errorf("%d %s", answer.StatusCode, health)
 		}

@@ -1,6 +1,6 @@
 // Package daemon assembles a JournalNode from its components and manages its life cycle. [Run] reads the configuration,
-// starts the node, and stops it when a signal arrives. Health checks and metrics are implemented under
-// internal/monitor.
+// starts the node, and stops it when a signal arrives. Health checks and metrics are implemented in
+// package monitor.
 //
 // These files manage the process:
 //
@@ -8,6 +8,8 @@
 //	daemon.go        startup, shutdown, and the wiring of the components
 //	signals.go       signal handling and thread dumps
 //	systemd.go       readiness, status, and watchdog notifications
+//	sdnotify.go      the protocol of those notifications
+//	threads*.go      spare threads, and the limits that make them necessary
 //	log.go           the log configuration
 //	descriptors.go   how the open file limit is divided
 //	reload.go        reloading ACLs and keystores
@@ -23,6 +25,7 @@
 //
 // These files set up the servers and supply their data:
 //
+//	listen*.go       opening the ports and checking that clients can reach them, also for "journalnode check"
 //	rpc.go           the RPC server
 //	http.go          the HTTP and HTTPS server
 //	beans.go         /jmx and /prom

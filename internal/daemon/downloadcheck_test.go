@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/internal/testing/nodetest"
-	"gojn/servlet"
+	"gojn/jnserver/health"
 )
 
 // TestHealthReportsFailingPeerDownloads: /health reports the peers from which downloads fail, before a recovery depends
@@ -22,7 +22,7 @@ func TestHealthReportsFailingPeerDownloads(t *testing.T) {
 	n, _ := startNode(t, "dfs.namenode.shared.edits.dir", "qjournal://"+full.addr()+";"+closed.addr()+"/j1")
 	shown := func() map[string]string {
 		_, text := nodetest.Get(t, n.webURL+"/health")
-		var health struct{ Downloads []servlet.Download }
+		var health struct{ Downloads []health.Download }
 		nodetest.Must(t, json.Unmarshal([]byte(text), &health))
 		found := map[string]string{}
 		for _, d := range health.Downloads {

@@ -11,12 +11,12 @@ import (
 // TestCheckFileSystem: startup checks the file system of each existing edits directory, with one nameservice or with
 // several.
 func TestCheckFileSystem(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	one := startNodeOn(t, mem, nodetest.With(nodetest.Loopback("/"), "dfs.journalnode.edits.dir", "/edits"))
 	if got := one.log.Matching("file system checked"); len(got) != 1 || !strings.Contains(got[0], "dir=/edits ") {
 		t.Errorf("%q", got)
 	}
-	mem = memfs.NewMem()
+	mem = memfs.New()
 	nodetest.Must(t, mem.MkdirAll("/edits/two", 0o755))
 	two := startNodeOn(t, mem, nodetest.With(nodetest.Loopback("/"), "dfs.nameservices", "ns1,ns2", "dfs.journalnode.edits.dir", "/edits",
 		"dfs.journalnode.edits.dir.ns1", "/edits/one", "dfs.journalnode.edits.dir.ns2", "/edits/two"))

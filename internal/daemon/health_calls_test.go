@@ -6,12 +6,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/testing/nodetest"
+	"gojn/jnserver/health"
 	pb "gojn/qjournalpb"
-	"gojn/servlet"
 	"gojn/storage/vfs"
 )
 
-func (n *node) journalHealth() servlet.JournalHealth { return n.reporter.Health().Journals[0] }
+func (n *node) journalHealth() health.Journal { return n.reporter.Health().Journals[0] }
 
 // writeSegments formats ns1, writes the finalized segments 1-10, 11-20, and 21-30, and writes txid 31 to an in-progress
 // segment.
@@ -73,7 +73,7 @@ func TestHealthReportsRequestsForPurgedEdits(t *testing.T) {
 	want := func(when string, from int64) {
 		t.Helper()
 		j := n.journalHealth()
-		if got := j.AskedForPurged; !j.OK() || j.OldestTxID != 21 || len(got) != int(min(from, 1)) || from > 0 && got[0].From != from {
+		if got := j.AskedForPurged; !j.OK() || j.OldestTxID != 21 || len(got) != int(min(from, 1)) || from > 0 && int64(got[0].From) != from {
 			t.Errorf("%s: %+v", when, j)
 		}
 	}

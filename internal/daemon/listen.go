@@ -1,6 +1,3 @@
-// Package listen opens a node's ports and checks whether clients can reach them. It is used at startup and by
-// "journalnode check".
-
 package daemon
 
 import (

@@ -25,18 +25,18 @@ import (
 // responseOK is the response to a command that succeeded. Any other response is an error message.
 const responseOK = "ok"
 
-// SocketPrefix is the prefix of the control sockets' names. It must stay the same across releases.
+// socketPrefix is the prefix of the control sockets' names. It must stay the same across releases.
 //
 // The commands reload, allow-vote, and allow-gap use sockets because a signal carries no arguments and gets no
 // response. The sockets are in Linux's abstract namespace, so they need no directory, disappear with the process, and
 // are unreachable from other machines.
-const SocketPrefix = "@gojn-"
+const socketPrefix = "@gojn-"
 
 // controlAddress returns the address of the socket on which process pid accepts command. The address includes the PID
 // namespace, because nodes in two containers that share the host's network may both have PID 1.
 func controlAddress(command string, pid int) *net.UnixAddr {
 	namespace, _ := os.Readlink("/proc/self/ns/pid") // without /proc, both client and server use an empty string
-	return &net.UnixAddr{Net: "unix", Name: fmt.Sprintf(SocketPrefix+"%s-%d-%s", command, pid, namespace)}
+	return &net.UnixAddr{Net: "unix", Name: fmt.Sprintf(socketPrefix+"%s-%d-%s", command, pid, namespace)}
 }
 
 // peerCredentials returns the credentials of the process at the other end of c. Both ends must check them, because any
@@ -95,8 +95,8 @@ type CommandError string
 
 func (r CommandError) Error() string { return string(r) }
 
-// ErrNoSocket indicates that a process has no control socket for a command, for example because it is an older release
-// or not a gojn node.
+// ErrNoSocket indicates that a process has no control socket for a command, for example because it is still starting
+// or is not a gojn node.
 var ErrNoSocket = errors.New("no control socket for this command")
 
 // Reload makes the node with the given process ID reload its configuration, as SIGHUP does, and waits for the result.

@@ -147,8 +147,8 @@ func (o *journalOpener) openAll() {
 	}
 	o.opens.Wait()
 	for _, h := range o.node.Health() {
-		if !h.Participation.Writing && h.OpenError == nil && !o.stopping() {
-			o.log.Info("the journal receives no edits yet", "jid", h.JournalID, "reason", h.Participation.Reason)
+		if !h.Writing && h.OpenError == "" && !o.stopping() {
+			o.log.Info("the journal receives no edits yet", "jid", h.JournalID, "reason", h.NotWriting)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func configWithDirInCoreSite(t *testing.T, more ...string) (*hadoopconf.JournalN
 // for the default edits directory.
 func memFSWithFiles(t *testing.T, names string) vfs.FS {
 	t.Helper()
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	for name := range strings.FieldsSeq(strings.ReplaceAll(names, "~", hadoopconf.DefaultEditsDir())) {
 		nodetest.Must(t, mem.MkdirAll(filepath.Dir(name), 0o755))
 		f, err := mem.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o644)

@@ -81,5 +81,5 @@ func (d *Daemon) rpcBeans() []jmx.Bean {
 	if a, ok := d.rpcAddr.(*net.TCPAddr); ok {
 		port = a.Port
 	}
-	return d.rpcMetrics.Beans(monitor.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}, time.Now())
+	return d.rpcMetrics.Beans(monitor.RPCGauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}, time.Now())
 }

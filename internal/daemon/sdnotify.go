@@ -1,10 +1,3 @@
-// Package sdnotify implements systemd's notification protocol, sd_notify(3), in which a service sends datagrams to the
-// socket named by NOTIFY_SOCKET.
-//
-// The package exists because go-systemd's daemon.SdNotify blocks forever if the service manager stops reading. That
-// function also reads NOTIFY_SOCKET for every message, so the variable could not be unset to hide it from child
-// processes.
-
 package daemon
 
 import (
@@ -20,6 +13,12 @@ import (
 	"unicode"
 	"unicode/utf8"
 )
+
+// This file implements systemd's notification protocol, sd_notify(3), in which a service sends datagrams to the socket
+// named by NOTIFY_SOCKET.
+//
+// go-systemd's daemon.SdNotify is not used because it blocks forever if the service manager stops reading. It also reads
+// NOTIFY_SOCKET for every message, so the variable could not be unset to hide it from child processes.
 
 // A SystemdState is one line of a notification, in the form NAME=value.
 type SystemdState string

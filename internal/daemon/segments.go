@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/servlet"
 	"gojn/storage"
 )
@@ -42,7 +43,7 @@ func (s segmentSource) OpenCopy(_ context.Context, jid string, first storage.TxI
 // list returns the response for /segments. It opens the journal if startup skipped it because the configuration lists
 // only other journals. A journal that is closed for any other reason stays closed, because its disk may be hung.
 func (s segmentSource) list(jid string) (servlet.Segments, bool) {
-	isUnused := func(h jnserver.JournalHealth) bool { return h.JournalID == jid && h.Unused }
+	isUnused := func(h health.Journal) bool { return h.JournalID == jid && h.Unused }
 	if slices.ContainsFunc(s.node.Health(), isUnused) {
 		_, _ = s.node.Journal(jid, "") // /health reports the error
 	}

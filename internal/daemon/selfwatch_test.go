@@ -41,7 +41,7 @@ func (n *node) currentDir() string { return n.node.Journals()[0].Snapshot().Root
 // TestHealthReportsFullDiskWhileIdle: running out of space or inodes degrades even an idle journal and takes it out of
 // the quorum. Freeing space restores its health without a roll, even after a call was rejected.
 func TestHealthReportsFullDiskWhileIdle(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	n := startNodeOn(t, mem, nodetest.Loopback("/data"))
 	c := writeSegments(t, n)
 	for words, space := range map[string][2]int64{"not enough free space": {1 << 20, 1000}, "no inode is free": {1 << 30, 1}} {
@@ -212,7 +212,7 @@ func TestHealthReportsMismatchedClusterID(t *testing.T) {
 // TestHealthRaisesNoFalseAlarms: health checks report no problems during writes, rolls, purges, failovers, upgrades,
 // and formats.
 func TestHealthRaisesNoFalseAlarms(t *testing.T) {
-	n := startNodeOn(t, memfs.NewMem(), nodetest.Loopback("/data"))
+	n := startNodeOn(t, memfs.New(), nodetest.Loopback("/data"))
 	c := writeSegments(t, n)
 	ctx, cancel := context.WithCancel(t.Context())
 	var looking sync.WaitGroup

@@ -34,7 +34,7 @@ func (d *Daemon) startSinks(
 		}
 		rpc := d.rpcMetrics.Reader()
 		beans := d.means.Reader(func() []jmx.Bean {
-			gauges := monitor.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}
+			gauges := monitor.RPCGauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}
 			return d.beansWithRPC(process, s.HTTP, rpc(gauges, time.Now()))
 		})
 		go sink.Run(ctx, beans, conf, log)

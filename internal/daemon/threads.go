@@ -1,9 +1,3 @@
-// Package threads starts spare threads, so that the node keeps running when another process exhausts a limit such as
-// `ulimit -u`.
-//
-// Go's runtime creates threads on demand, and crashes if the kernel refuses one. The Java JournalNode is less exposed,
-// because it starts its RPC threads in advance.
-
 package daemon
 
 import (
@@ -12,6 +6,10 @@ import (
 	"runtime"
 	"sync"
 )
+
+// Spare threads keep the node running when another process exhausts a limit such as `ulimit -u`. Go's runtime creates
+// threads on demand, and crashes if the kernel refuses one. The Java JournalNode is less exposed, because it starts its
+// RPC threads in advance.
 
 const (
 	// syscallThreads is the number of threads reserved for blocking system calls, in addition to one per CPU for

@@ -36,8 +36,7 @@ const (
 )
 
 // A Remedy is a command to run on the node's machine, with a note for the operator. In the table of kinds, {dir} stands
-// for the journal's directory, {edits} for its parent, {journal} for the journal's name, and {file} for the path of
-// Fault.File.
+// for the journal's directory, {edits} for its parent, and {journal} for the journal's name.
 type Remedy struct {
 	Command, Note string
 	// Stopped is set if the node must be stopped before the command, and started after it.
@@ -71,8 +70,6 @@ func (k Kind) Summary() string {
 type Fault struct {
 	Kind Kind   `json:"kind"`
 	Text string `json:"text"`
-	// File is the name of the file in current/ that the remedy refers to, if any.
-	File string `json:"file,omitempty"`
 
 	cause error
 }
@@ -92,7 +89,7 @@ func (k Kind) Errorf(format string, args ...any) Fault {
 func (f Fault) Remedy(dir string) Remedy {
 	_, r := f.Kind.lookup()
 	fill := strings.NewReplacer("{dir}", shell.Quote(dir), "{edits}", shell.Quote(path.Dir(dir)),
-		"{journal}", shell.Quote(path.Base(dir)), "{file}", shell.Quote(path.Join(dir, "current", f.File)))
+		"{journal}", shell.Quote(path.Base(dir)))
 	return Remedy{fill.Replace(r.remedy.Command), fill.Replace(r.remedy.Note), r.remedy.Stopped}
 }
 
@@ -100,8 +97,6 @@ func (f Fault) Remedy(dir string) Remedy {
 // state of the other nodes, so use it where that state is unknown, such as in an exception sent to a client.
 func (f Fault) WithRemedy(dir string) Fault {
 	switch r := f.Remedy(dir); {
-	case f.Kind == FileRejected || f.Kind == EpochAddedManually: // these exception texts have been released and must not change
-		f.Text += "; stop the node and run " + shell.Cite(r.Command) + " " + r.Note
 	case r.Stopped:
 		f.Text += strings.TrimSuffix("; "+StopSafely+" and run "+shell.Cite(r.Command)+" "+r.Note, " ")
 	case r.Command == runCheck.Command:
@@ -129,7 +124,7 @@ func (l List) With(kind Kind, err error) List {
 		return l
 	}
 	f, _ := errors.AsType[Fault](err)
-	l = append(slices.Clip(l), Fault{Kind: cmp.Or(f.Kind, kind), Text: err.Error(), File: f.File})
+	l = append(slices.Clip(l), Fault{Kind: cmp.Or(f.Kind, kind), Text: err.Error()})
 	slices.SortStableFunc(l, Compare)
 	return l
 }
@@ -178,8 +173,7 @@ var (
 	diskErrorPattern   = regexp.MustCompile(`(?i)read-only file system|input/output error|disk does not answer`)
 )
 
-// KindOfReadErrorText is like KindOfReadError, but classifies the text of an error, which is all that Java JournalNodes and older gojn
-// releases send.
+// KindOfReadErrorText is like KindOfReadError, but classifies the text of an error, which is all that a Java JournalNode sends.
 func KindOfReadErrorText(text string) Kind {
 	switch {
 	case accessErrorPattern.MatchString(text):

@@ -41,7 +41,7 @@ func TestList(t *testing.T) {
 
 func TestRemedy(t *testing.T) {
 	const dir = "/disk 1/ns"
-	if got := (Fault{Kind: FileRejected, File: "$(x)"}).Remedy(dir).Command; got != "mv '/disk 1/ns/current/$(x)'.rejected '/disk 1/ns/current/$(x)'" {
+	if got := (Fault{Kind: HalfUndone}).Remedy("/disk 1/$(x)").Command; got != "journalnode undo-format --journal '$(x)'" {
 		t.Error(got)
 	}
 	if got := Unreadable.Errorf("it is empty").WithRemedy(dir).Text; got != "it is empty; "+StopSafely+` and run "journalnode fsck --repair '/disk 1/ns'"` {

@@ -54,6 +54,8 @@ var (
 	makeRoom      = Remedy{Command: "df -h {edits}; df -i {edits}",
 		Note: "free up space on the file system of {edits}, but do not delete edits"}
 	runCheck = Remedy{Command: "journalnode check", Note: "as root or the node's user; then fix what it reports, and roll the edits"}
+	// askStatus replaces a step that is safe only after the operator has answered the question of status.
+	askStatus = Remedy{Note: "roll the edits, or follow 'journalnode status' if no NameNode is active"}
 )
 
 // kindTable lists the kinds in the order in which an operator should fix them. If a remedy depends on the other nodes,
@@ -72,11 +74,8 @@ var kindTable = []kindInfo{
 	{WentBack, Doubtful, "reverted to an older state", repairOffline},
 	{FileWaits, Unfit, "does not vote",
 		Remedy{Note: "restart this node if the file is to be used, or remove the file"}},
-	{FileRejected, Unfit, "does not vote", Remedy{Command: "mv {file}.rejected {file}", Stopped: true,
-		Note: "if that file came with the epochs; otherwise move it out of the directory"}},
-	{EpochAddedManually, Unfit, "does not vote",
-		Remedy{Command: "cp {dir}/current/gojn.refused {dir}/current/last-writer-epoch", Stopped: true,
-			Note: "if the copy has not replaced the newest segment; otherwise remove gojn.refused"}},
+	{FileRejected, Unfit, "does not vote", askStatus},
+	{EpochAddedManually, Unfit, "does not vote", askStatus},
 	{Unreadable, Unfit, "cannot be read", repairOffline},
 	{OtherCluster, Unfit, "belongs to another cluster", repairOffline},
 	{NoAccess, Unfit, "cannot be read", runCheck},

@@ -1,6 +1,3 @@
-// Package eventlog logs journal events, and writes the audit log of calls that remove or replace edits.
-// It is tested through a running node, in internal/daemon.
-
 package monitor
 
 import (

@@ -22,7 +22,7 @@ func (r *Reporter) Page(adminsOnly bool) servlet.Page {
 		Started:      r.StartTime,
 		Health:       r.Health(),
 		InQuorum:     r.InQuorum(),
-		DiskFullSoon: slices.ContainsFunc(r.SelfWatch.Disks(), func(m Disk) bool { return m.FullSoon }),
+		DiskFullSoon: slices.ContainsFunc(r.SelfWatch.Disks(), func(m DiskState) bool { return m.FullSoon }),
 	}
 	if adminsOnly {
 		return p

@@ -1,8 +1,3 @@
-// Package health assembles the status reports of a running node: /health, /in-quorum, the web UI, the state in
-// /metrics, and the line that systemctl status shows. Package servlet defines the response formats and decides which
-// problems make a journal degraded.
-//
-// The tests of the complete reports need a running node, and are in internal/daemon.
 package monitor
 
 import (
@@ -25,7 +20,7 @@ type Reporter struct {
 	SelfWatch *SelfWatch
 	Peers     *peerwatch.Watch
 	Syncer    *syncer.Syncer // nil if dfs.journalnode.enable.sync is false
-	Access    *security.Rules
+	Access    *security.Access
 	ServerTLS *ssl.NodeServer // nil if HTTPS is disabled
 	ClientTLS *ssl.NodeClient
 	RPCStats  func() hadooprpc.Stats

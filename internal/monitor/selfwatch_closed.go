@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"gojn/internal/fault"
-	"gojn/jnserver"
 	"gojn/jnserver/extension/inspect"
+	"gojn/jnserver/health"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )
@@ -35,10 +35,10 @@ func (w *SelfWatch) ClosedJournals() map[string]inspect.ClosedJournal {
 		delete(roots, j.ID())
 	}
 	if len(roots) > 0 {
-		health := w.cfg.Node.Health()
+		journals := w.cfg.Node.Health()
 		maps.DeleteFunc(roots, func(jid, _ string) bool {
-			return !slices.ContainsFunc(health, func(h jnserver.JournalHealth) bool {
-				return h.JournalID == jid && h.Unused && h.OpenError == nil
+			return !slices.ContainsFunc(journals, func(h health.Journal) bool {
+				return h.JournalID == jid && h.Unused && h.OpenError == ""
 			})
 		})
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gojn/jnserver"
+	"gojn/jnserver/health"
 )
 
 // maxListedNames is the maximum number of names in each list of a status message.
@@ -24,13 +24,13 @@ func (r *Reporter) StatusLine() string {
 
 // summarizeJournals lists the journals, unhealthy ones first. It appends a second list of the formatted journals that
 // are not receiving edits.
-func summarizeJournals(health []jnserver.JournalHealth) string {
-	if len(health) == 0 {
+func summarizeJournals(journals []health.Journal) string {
+	if len(journals) == 0 {
 		return "no journals yet"
 	}
 	var bad, good, notWriting []string
-	for _, j := range health {
-		switch problems := journalHealth(j).Summary(); {
+	for _, j := range journals {
+		switch problems := j.Summary(); {
 		case problems != "":
 			bad = append(bad, j.JournalID+" ("+problems+")")
 		case !j.Formatted:
@@ -38,12 +38,12 @@ func summarizeJournals(health []jnserver.JournalHealth) string {
 		default:
 			good = append(good, j.JournalID)
 		}
-		if j.Formatted && !j.Participation.Writing {
+		if j.Formatted && !j.Writing {
 			notWriting = append(notWriting, j.JournalID)
 		}
 	}
-	text := fmt.Sprintf("%d journals", len(health))
-	if len(health) == 1 {
+	text := fmt.Sprintf("%d journals", len(journals))
+	if len(journals) == 1 {
 		text = "1 journal"
 	}
 	if len(bad) > 0 {

@@ -13,16 +13,16 @@ import (
 	"gojn/servlet"
 )
 
-// Rules holds the access rules of one node. It is safe for concurrent use.
-type Rules struct {
+// Access holds the access rules of one node. It is safe for concurrent use.
+type Access struct {
 	identity *identity // nil without Kerberos
 	rpc      *rpcAccess
 	http     *httpAccess
 }
 
-// NewRules loads krb5.conf, the keytabs and the access lists. It does not contact a KDC.
-func NewRules(s *hadoopconf.JournalNode, log *slog.Logger) (r *Rules, err error) {
-	r = &Rules{}
+// NewAccess loads krb5.conf, the keytabs and the access lists. It does not contact a KDC.
+func NewAccess(s *hadoopconf.JournalNode, log *slog.Logger) (r *Access, err error) {
+	r = &Access{}
 	if r.identity, err = newIdentity(s, log); err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func NewRules(s *hadoopconf.JournalNode, log *slog.Logger) (r *Rules, err error)
 //
 // The dialed function returns the host names that NameNodes use to reach this node, or none if the configuration lists
 // no JournalNodes. If certain is false, this node could not be identified among them, and hosts names them all.
-func (r *Rules) Run(ctx context.Context, dialed func(context.Context) (hosts []string, certain bool)) {
+func (r *Access) Run(ctx context.Context, dialed func(context.Context) (hosts []string, certain bool)) {
 	var running sync.WaitGroup
 	if r.identity != nil {
 		running.Go(func() { r.identity.watch(ctx) })
@@ -50,20 +50,20 @@ func (r *Rules) Run(ctx context.Context, dialed func(context.Context) (hosts []s
 }
 
 // Secure configures server to enforce the rules. It must be called before Serve.
-func (r *Rules) Secure(server *hadooprpc.Server) {
+func (r *Access) Secure(server *hadooprpc.Server) {
 	r.identity.requireKerberos(server)
 	r.rpc.install(server)
 }
 
 // HTTP returns the rules of the HTTP port.
-func (r *Rules) HTTP() servlet.Access { return r.http }
+func (r *Access) HTTP() servlet.Access { return r.http }
 
 // Reload applies the access lists, group mapping and auth_to_local rules in s to new RPC connections and HTTP requests.
 // The ACL of the HTTP administrators is not reloaded. If Reload fails, the previous rules stay in effect.
-func (r *Rules) Reload(s *hadoopconf.JournalNode) error { return r.rpc.reload(s) }
+func (r *Access) Reload(s *hadoopconf.JournalNode) error { return r.rpc.reload(s) }
 
 // LoadCredentials returns the credentials with which the node authenticates to its peers, or nil without Kerberos.
-func (r *Rules) Credentials() *Credentials { return r.identity.credentials() }
+func (r *Access) Credentials() *Credentials { return r.identity.credentials() }
 
 // LoadCredentials loads the node's Kerberos credentials for use outside a running node. It returns nil without Kerberos.
 func LoadCredentials(s *hadoopconf.JournalNode) (*Credentials, error) {
@@ -79,7 +79,7 @@ type LoginStatus struct {
 }
 
 // Login returns the state of the node's login. It never blocks on the KDC or the disk.
-func (r *Rules) Login() LoginStatus {
+func (r *Access) Login() LoginStatus {
 	if id := r.identity; id != nil {
 		return LoginStatus{Kerberos: true, TGTExpiry: id.login.TGTExpiry(), Problem: id.login.Problem()}
 	}
@@ -87,7 +87,7 @@ func (r *Rules) Login() LoginStatus {
 }
 
 // Bean returns Hadoop's UgiMetrics JMX bean.
-func (r *Rules) Bean(hostname string) jmx.Bean { return r.rpc.ugi.bean(hostname) }
+func (r *Access) Bean(hostname string) jmx.Bean { return r.rpc.ugi.bean(hostname) }
 
 // NeedsRestart returns the error for an attempt to reload a configuration key that is only read at startup.
 func NeedsRestart(key string) error {

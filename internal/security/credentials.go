@@ -1,6 +1,3 @@
-// Package outgoing adds Kerberos authentication and TLS to the requests that a node or a command sends to JournalNodes.
-// It is tested through its callers, in internal/daemon and compat-tests.
-
 package security
 
 import (

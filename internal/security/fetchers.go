@@ -60,9 +60,9 @@ func (f *Fetchers) Fetcher(timeout time.Duration) *servlet.Fetcher {
 	return fetcher
 }
 
-// NewTLS returns the TLS client for requests to other nodes. If this node serves HTTPS, its peers presumably do too, so
-// NewTLS checks the key stores immediately.
-func NewTLS(s *hadoopconf.JournalNode, log *slog.Logger) (*ssl.NodeClient, error) {
+// NewClientTLS returns the TLS client for requests to other nodes. If this node serves HTTPS, its peers presumably do too, so
+// NewClientTLS checks the key stores immediately.
+func NewClientTLS(s *hadoopconf.JournalNode, log *slog.Logger) (*ssl.NodeClient, error) {
 	c := ssl.NewNodeClient(s.HTTPSClient, log)
 	if !s.HTTPPolicy.HTTPS() {
 		return c, nil

@@ -26,7 +26,7 @@ type identity struct {
 	keytab    *kerberos.Keytab
 	login     *kerberos.Login
 	replays   *kerberos.ReplayCache
-	rules     atomic.Pointer[kerberos.Rules]
+	rules     atomic.Pointer[kerberos.NameRules]
 	log       *slog.Logger
 
 	keytabs      []*kerberos.Keytab // the RPC and HTTP keytabs, which watch monitors
@@ -203,7 +203,7 @@ func (id *identity) reload(s *hadoopconf.JournalNode) error {
 	if text.Value == "" {
 		text.Value = "DEFAULT"
 	}
-	rules, err := kerberos.ParseRules(text.Value, kerberos.RuleMechanism(s.Security.AuthToLocalMechanism), id.conf.DefaultRealm())
+	rules, err := kerberos.ParseNameRules(text.Value, kerberos.RuleMechanism(s.Security.AuthToLocalMechanism), id.conf.DefaultRealm())
 	if err != nil {
 		return &hadoopconf.KeyError{Key: text.Key, Value: text.Value, Source: text.Source, Reason: err.Error(),
 			Remedy: "write the rules as DEFAULT or RULE:[n:format](expression)s/from/to/, separated by spaces", Err: err}

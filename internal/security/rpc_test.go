@@ -17,7 +17,7 @@ import (
 func TestSecureServer(t *testing.T) {
 	_, id, rpc, _ := secureSettings(t, compat.Hadoop34, "hadoop.security.auth_to_local", "RULE:[2:$1](nn)s/.*/hdfs/")
 	var server hadooprpc.Server
-	(&Rules{identity: id, rpc: rpc}).Secure(&server)
+	(&Access{identity: id, rpc: rpc}).Secure(&server)
 	if user, err := server.ResolveUser("nn/h1@EXAMPLE.COM"); user != "hdfs" {
 		t.Errorf("the NameNode is %q, %v", user, err)
 	}

@@ -1,5 +1,3 @@
-// Package watched has the fixture for tests of a whole journal whose files are added, removed or corrupted while it runs.
-
 package jnservertest
 
 import (
@@ -34,7 +32,7 @@ type Watched struct {
 // NewWatched formats and writes the journal.
 func NewWatched(t *testing.T) *Watched {
 	t.Helper()
-	n := &Watched{T: t, Mem: memfs.NewMem(), Clock: jt.NewClock()}
+	n := &Watched{T: t, Mem: memfs.New(), Clock: jt.NewClock()}
 	n.Mem.SetClock(n.Clock.Now)
 	n.Env = NewEnv(memfs.Inject(n.Mem, func(op memfs.Op) error {
 		if n.Hook == nil {

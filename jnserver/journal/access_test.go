@@ -37,7 +37,7 @@ func TestRefreshSeesARepairedFile(t *testing.T) {
 // record cannot be read.
 func TestEndOfAnUntrustedSegment(t *testing.T) {
 	f := failingOn("open", "/paxos/4")
-	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch))
+	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch))
 	jt.NewWriter(t, j, 2)
 	a := journal.AccessOf(j)
 	a.Hold(func() {
@@ -55,7 +55,7 @@ func TestEndOfAnUntrustedSegment(t *testing.T) {
 // TestFailedRepairIsReported: the reason for a failed repair appears immediately in an event and in a new snapshot, and earlier snapshots
 // do not change.
 func TestFailedRepairIsReported(t *testing.T) {
-	env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+	env := jt.NewEnv(memfs.New(), jt.NoFetch)
 	failed := jt.RecordEvents[journal.RepairFailed](&env.Events)
 	j, _ := jt.Written(t, env)
 	a := journal.AccessOf(j)
@@ -73,7 +73,7 @@ func TestFailedRepairIsReported(t *testing.T) {
 // fails if another process has locked the directory.
 func TestRefreshSeesAnEmptiedDirectory(t *testing.T) {
 	for _, taken := range []bool{false, true} {
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.New(), jt.NoFetch)
 		j, _ := jt.Written(t, env)
 		jt.Must(t, errors.Join(env.FS.RemoveAll(jt.Root), env.FS.Mkdir(jt.Root, 0o755)))
 		var want error

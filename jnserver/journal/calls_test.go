@@ -37,7 +37,7 @@ func TestHeartbeatReloadsStateAfterDiskFailure(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			armed, broken := false, false
-			j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+			j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 				if broken {
 					return jt.ErrDisk
 				}
@@ -70,7 +70,7 @@ func TestHeartbeatReloadsStateAfterDiskFailure(t *testing.T) {
 // TestHeartbeatRelistsSegmentsAfterDiskFailure: a segment that was renamed to its finalized name just before the disk failed appears in the
 // manifest after the next heartbeat.
 func TestHeartbeatRelistsSegmentsAfterDiskFailure(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	f := &jt.Fault{Armed: true, Match: func(memfs.Op) bool { return jt.Exists(t, mem, jt.FinalizedPath) }}
 	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(mem, f.Hook), jt.NoFetch))
 	wantCause(t, j.FinalizeLogSegment(w.Info(), 4, 8), syscall.EIO)
@@ -82,7 +82,7 @@ func TestHeartbeatRelistsSegmentsAfterDiskFailure(t *testing.T) {
 
 // TestCallRecreatesRemovedLockFile: a call that finds in_use.lock removed locks the directory again and succeeds.
 func TestCallRecreatesRemovedLockFile(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Must(t, mem.Remove(jt.Root+"/in_use.lock"))
 	jt.NewWriter(t, j, 2)
@@ -92,7 +92,7 @@ func TestCallRecreatesRemovedLockFile(t *testing.T) {
 // TestUnreadableDirectoryAbortsOpenSegment: a journal that can no longer read its directory aborts its open segment, and reports the reason
 // in an event and to the writer.
 func TestUnreadableDirectoryAbortsOpenSegment(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	f := &jt.Fault{Armed: true, Match: func(memfs.Op) bool { return jt.Exists(t, mem, jt.Root+"/previous.tmp") }}
 	env := jt.NewEnv(memfs.Inject(mem, f.Hook), jt.NoFetch)
 	aborted := jt.RecordEvents[journal.SegmentAborted](&env.Events)
@@ -107,7 +107,7 @@ func TestUnreadableDirectoryAbortsOpenSegment(t *testing.T) {
 // TestRefusedCallsLeaveTheWriterAlone: a call that is fenced, malformed or meant for another namespace is refused and reported. It changes
 // no file, and the current writer can continue its segment.
 func TestRefusedCallsLeaveTheWriterAlone(t *testing.T) {
-	env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+	env := jt.NewEnv(memfs.New(), jt.NoFetch)
 	refused := jt.RecordEvents[journal.RequestRefused](&env.Events)
 	j, w := jt.Written(t, env)
 	before, fenced := describe(j), &jt.Writer{}
@@ -135,7 +135,7 @@ func TestRefusedCallsLeaveTheWriterAlone(t *testing.T) {
 // nothing.
 func TestCallFailsIfRequiredFileIsUnreadable(t *testing.T) {
 	f := &jt.Fault{}
-	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.FetchBytes(jt.SegmentFile(4, 9))))
+	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.FetchBytes(jt.SegmentFile(4, 9))))
 	w := jt.NewWriter(t, j, 2)
 	before, download := describe(j), func() error { return accept(t, j, w, 4, 9) }
 	for _, c := range []struct {

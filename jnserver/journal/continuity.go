@@ -12,6 +12,9 @@ import (
 // cannotStart begins each of these refusals. Operators search the manual for it.
 const cannotStart = "Can't start a log segment at txid %d: "
 
+// seeStatus ends a refusal whose remedy depends on the other nodes and NameNodes.
+const seeStatus = ". Run 'journalnode status'"
+
 // recoveredEnd is where the recovery of the promised epoch ends the log. It is kept only in memory.
 type recoveredEnd struct {
 	end storage.TxID
@@ -36,7 +39,7 @@ const initializationEpoch storage.Epoch = 1
 
 // checkContinues refuses a segment that would replace edits or skip txids.
 func (j *Journal) checkContinues(r RequestInfo, first storage.TxID) error {
-	const lacksEdits = ". The NameNode lacks edits, and would overwrite them. Start it again, so that it reads them"
+	const lacksEdits = ". The NameNode lacks edits, and would overwrite them" + seeStatus
 	// A wiped node may have no other sign of the edits than the committed txid. A NameNode checks that only if some node has a segment.
 	if committed := j.fence.committedTxID(); !r.HasCommitted && first <= committed && first > 0 {
 		return refuse(javaerr.IllegalState, cannotStart+"txid %d is committed"+lacksEdits, first, committed)
@@ -96,8 +99,8 @@ func (j *Journal) checkGap(first storage.TxID) error {
 		override = ". If the JournalNodes have lost edits that the NameNode has, see 'journalnode allow-gap --help'"
 	)
 	if d, ok := storage.DiscardOf(j.discarded, first-1); ok && end >= d.First {
-		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which a rollback has discarded (txids %s). "+
-			"Copy its directories, and run 'hdfs namenode -bootstrapStandby' on it"+override, first, end, first-1, d.Range)
+		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which a rollback has discarded (txids %s)"+
+			seeStatus+override, first, end, first-1, d.Range)
 	}
 	info := j.dir.Info()
 	replaced := j.add.ReplacedUpTo(info.Namespace())
@@ -110,8 +113,8 @@ func (j *Journal) checkGap(first storage.TxID) error {
 	// the extra transaction from its own directory.
 	skipsOne := first == end+2
 	if skipsOne && !j.recovered.inProgress {
-		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which its recovery has not found. Start it again"+
-			override, first, end, first-1)
+		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which its recovery has not found"+
+			seeStatus+override, first, end, first-1)
 	}
 	// A later cTime alone proves nothing, because an upgrade without HA leaves the journal's cTime behind for good.
 	missedRollback := j.electedCTime > info.CTime && j.electedCTime == j.undone.cTime

@@ -23,7 +23,7 @@ type failover struct {
 }
 
 func newFailover(t *testing.T) *failover {
-	o := &failover{t: t, env: jt.NewEnv(memfs.NewMem(), jt.FetchBytes(nil)), w: &jt.Writer{}}
+	o := &failover{t: t, env: jt.NewEnv(memfs.New(), jt.FetchBytes(nil)), w: &jt.Writer{}}
 	o.env.Add = func(journal.Access) journal.Extensions {
 		return journal.Extensions{ReplacedUpTo: func(storage.Namespace) storage.TxID { return o.replaced }}
 	}
@@ -223,7 +223,7 @@ func TestAllowGapOverwritesNothing(t *testing.T) {
 	o.do("write 9 13")
 	jt.WantError(t, o.j.AllowGap(12), javaerr.IllegalArgument, "overwrite committed edits")
 	jt.Must(t, o.j.Close())
-	jt.WantError(t, jt.Open(t, jt.NewEnv(memfs.NewMem(), jt.FetchBytes(nil))).AllowGap(5), javaerr.JournalNotFormatted, "")
+	jt.WantError(t, jt.Open(t, jt.NewEnv(memfs.New(), jt.FetchBytes(nil))).AllowGap(5), javaerr.JournalNotFormatted, "")
 }
 
 // TestRefusedStartHidesNoSegment: if this node accepts a startLogSegment that the other nodes refuse, the empty file does not keep the next

@@ -26,7 +26,7 @@ func TestFailedDiscardLeavesConsistentState(t *testing.T) {
 		"last segment unreadable": {failingOn("open", first), 4, 0, 3, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := jt.NewEnv(memfs.Inject(memfs.NewMem(), c.fault.Hook), jt.NoFetch)
+			env := jt.NewEnv(memfs.Inject(memfs.New(), c.fault.Hook), jt.NoFetch)
 			aside := jt.RecordEvents[journal.SegmentSetAside](&env.Events)
 			j, _ := jt.Written(t, env)
 			jt.NewWriter(t, j, 2)
@@ -44,7 +44,7 @@ func TestFailedDiscardLeavesConsistentState(t *testing.T) {
 
 // TestDiscardAfterTheOpenSegment: an open segment that begins before the discarded txids stays open, even if it is still empty.
 func TestDiscardAfterTheOpenSegment(t *testing.T) {
-	j, w := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.Must(t, errors.Join(j.StartLogSegment(w.Info(), 9, jt.Layout), j.DiscardSegments(10)))
 	w.Committed = 9
 	jt.Must(t, errors.Join(j.Write(w.Info(), jt.Writes(9, 9, 10)), j.FinalizeLogSegment(w.Info(), 9, 10)))
@@ -53,7 +53,7 @@ func TestDiscardAfterTheOpenSegment(t *testing.T) {
 // TestDiscardAfterADamagedSegment: if a discard leaves a truncated finalized segment as the last one, the highest txid comes from the
 // file's name, not from its contents.
 func TestDiscardAfterADamagedSegment(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Truncate(t, mem, jt.CurrentDir+storage.FinalizedName(1, 3), 8+jt.FrameLen)
 	jt.Must(t, j.DiscardSegments(4))

@@ -23,7 +23,7 @@ import (
 // TestJournaledEdits: getJournaledEdits returns the right edits or error for each starting txid and maximum count, within one segment and
 // across two (Java Journal.getJournaledEdits).
 func TestJournaledEdits(t *testing.T) {
-	j, w := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	j, w := jt.Written(t, withEdits(jt.NewEnv(memfs.New(), jt.NoFetch), 1<<20))
 	jt.Must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
 	for since := storage.TxID(1); since <= 8; since++ {
 		for most := int32(1); most < 12; most++ {
@@ -43,7 +43,7 @@ func TestJournaledEdits(t *testing.T) {
 		_, err = j.JournaledEdits(0, most) // Java checks the maximum last
 		jt.WantError(t, err, javaerr.CacheMiss, "Cache started")
 	}
-	off, _ := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	off, _ := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.WantNoEdits(t, off, 100, javaerr.IOException, "The journal edits cache is not enabled, which is a requirement to fetch "+
 		"journaled edits via RPC. Please enable it via dfs.ha.tail-edits.in-progress")
 	// A node that knows it is lagging must not report that there are no new edits, because another node has txid 9.
@@ -61,7 +61,7 @@ func TestFailedWriteIsNotTailed(t *testing.T) {
 			f := &jt.Fault{Match: func(op memfs.Op) bool {
 				return op.Kind == kind && strings.HasSuffix(op.Path, storage.InProgressName(4))
 			}}
-			j, w := jt.Written(t, withEdits(jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch), 1<<20))
+			j, w := jt.Written(t, withEdits(jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch), 1<<20))
 			f.Armed = true
 			if err := j.Write(w.Info(), jt.Writes(4, 9, 12)); err == nil {
 				t.Fatal("the write did not fail")
@@ -83,7 +83,7 @@ func TestFailedWriteIsNotTailed(t *testing.T) {
 // TestUnansweredIsNotTailed: a batch that is being synced is not served.
 func TestUnansweredIsNotTailed(t *testing.T) {
 	g := jt.NewGate()
-	fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	fsys := memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if op.Kind == "syncdata" {
 			g.Pass()
 		}
@@ -188,7 +188,7 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 			if name == "recovery extends the segment" {
 				copied = 12
 			}
-			env := withEdits(jt.NewEnv(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(4, copied))), 1<<20)
+			env := withEdits(jt.NewEnv(memfs.New(), jt.FetchBytes(jt.SegmentFile(4, copied))), 1<<20)
 			lost := jt.RecordEvents[journal.EditsCacheLost](&env.Events)
 			j, w := jt.Written(t, env)
 			for _, change := range tc.changes {
@@ -213,7 +213,7 @@ func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 // any part of the last batch before it is known to be committed, and the next writer's first batch. A NameNode treats a CacheMissException
 // like a dead node.
 func TestFailoverCausesNoCacheMiss(t *testing.T) {
-	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.New(), jt.NoFetch), 1<<20))
 	wantAll := func(last storage.TxID) {
 		t.Helper()
 		for since := storage.TxID(1); since <= last; since++ {
@@ -243,7 +243,7 @@ func withCommitted(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo
 // TestStaleBatchIsWithheld: a node that missed a later writer's recovery does not serve the old writer's uncommitted batch, even though the
 // later writer's committed txid covers it.
 func TestStaleBatchIsWithheld(t *testing.T) {
-	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.New(), jt.NoFetch), 1<<20))
 	jt.Must(t, j.Heartbeat(withCommitted(journal.RequestInfo{Epoch: 2}, 8)))
 	jt.WantEdits(t, j, 5, 100, 6)
 	jt.WantNoEdits(t, j, 7, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
@@ -263,7 +263,7 @@ func TestAcceptedBatchIsServed(t *testing.T) {
 		"a later writer":        {false, 3, 6},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			j, _ := jt.Written(t, withEdits(jt.NewEnv(mem, jt.NoFetch), 1<<20))
 			w := jt.NewWriter(t, j, 2)
 			if tt.recordFails {
@@ -297,7 +297,7 @@ func TestStaleSegment(t *testing.T) {
 		"a later writer has committed its txids": {false, beat(2, 7), true},
 		"more is committed after a restart":      {true, beat(1, 9), true},
 	} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 		jt.Must(t, j.Heartbeat(tt.call))
 		if tt.restart {
@@ -314,13 +314,13 @@ func TestStaleSegment(t *testing.T) {
 // TestCacheMissIfLaterEditsMayExist: getJournaledEdits returns a CacheMissException if the cache ends before a later segment, or if the
 // node was wiped or cannot open its journal. A NameNode would mistake a short or empty response for the end of the log.
 func TestCacheMissIfLaterEditsMayExist(t *testing.T) {
-	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(20, 21))), 1<<20))
+	j, _ := jt.Written(t, withEdits(jt.NewEnv(memfs.New(), jt.FetchBytes(jt.SegmentFile(20, 21))), 1<<20))
 	w := jt.NewWriter(t, j, 2)
 	jt.Must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 20, End: 21, InProgress: true}, "x"))
 	jt.Must(t, j.FinalizeLogSegment(w.Info(), 20, 21))
 	jt.WantNoEdits(t, j, 1, javaerr.CacheMiss, "Newest txn ID available in the cache is 8")
 
-	wiped := jt.Open(t, withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20))
+	wiped := jt.Open(t, withEdits(jt.NewEnv(memfs.New(), jt.NoFetch), 1<<20))
 	jt.Must(t, wiped.FormatLikePeer(j.Snapshot().Info))
 	jt.WantNoEdits(t, wiped, 1, javaerr.CacheMiss, "may have lost later ones")
 
@@ -328,7 +328,7 @@ func TestCacheMissIfLaterEditsMayExist(t *testing.T) {
 		func(mem *memfs.Mem) { jt.Must(t, mem.Remove(jt.CurrentDir+"VERSION")) },
 		func(mem *memfs.Mem) { jt.Must(t, mem.RemoveAll(jt.Root)); jt.WriteFile(t, mem, jt.Root, nil) },
 	} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 		mem = jt.Everything(mem)
 		spoil(mem)
@@ -339,7 +339,7 @@ func TestCacheMissIfLaterEditsMayExist(t *testing.T) {
 // TestEditsAfterARestart: after a restart the cache is empty, and getJournaledEdits reports that there are no new edits only if it knows
 // where the last segment ends.
 func TestEditsAfterARestart(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	_, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	j := jt.Open(t, withEdits(jt.NewEnv(jt.Everything(mem), jt.NoFetch), 1<<20))
 	jt.WantNoEdits(t, j, 8, javaerr.CacheMiss, "Cache is empty")
@@ -361,7 +361,7 @@ func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 	for seed := range uint64(15 / jt.Sampled) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		var fails string
-		fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+		fsys := memfs.Inject(memfs.New(), func(op memfs.Op) error {
 			if fails != "" && op.Kind == fails && strings.Contains(op.Path, "edits_inprogress") {
 				return syscall.EIO
 			}
@@ -492,7 +492,7 @@ func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int
 // TestStaleSegmentAfterAnEmptyOne: if a node missed a new writer's recovery but received its startLogSegment, the previous in-progress
 // segment stays stale across restarts, even though last-writer-epoch already holds the new epoch.
 func TestStaleSegmentAfterAnEmptyOne(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	w := jt.NewWriter(t, j, 2)
 	jt.Must(t, j.StartLogSegment(w.Info(), 7, jt.Layout))

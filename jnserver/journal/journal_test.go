@@ -16,7 +16,7 @@ import (
 
 // TestClosedJournalRefuses: a closed journal, whose lock another process may have, refuses every call and changes nothing.
 func TestClosedJournalRefuses(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := jt.NewEnv(mem, jt.FetchBytes(jt.SegmentFile(4, 8)))
 	j, w := jt.Written(t, env)
 	jt.Must(t, j.Close())
@@ -84,7 +84,7 @@ func TestCheckJournalID(t *testing.T) {
 
 // TestFailoverEvents: a failover emits one event for each step, and does not report the edits cache as lost.
 func TestFailoverEvents(t *testing.T) {
-	env := withEdits(jt.NewEnv(memfs.NewMem(), jt.NoFetch), 1<<20)
+	env := withEdits(jt.NewEnv(memfs.New(), jt.NoFetch), 1<<20)
 	lost, aborted, prepared := jt.RecordEvents[journal.EditsCacheLost](&env.Events), jt.RecordEvents[journal.SegmentAborted](&env.Events),
 		jt.RecordEvents[journal.RecoveryPrepared](&env.Events)
 	aside := jt.RecordEvents[journal.SegmentSetAside](&env.Events)
@@ -103,7 +103,7 @@ func TestFailoverEvents(t *testing.T) {
 // TestLostLock: a node whose in_use.lock was removed changes nothing while another node has the directory locked. When that node closes it,
 // the first node resumes from the state on disk.
 func TestLostLock(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Must(t, mem.Remove(jt.Root+"/in_use.lock"))
 	other, err := jt.OpenJournal(jt.NewEnv(mem, jt.NoFetch), "ns1", jt.Root)
@@ -165,7 +165,7 @@ func TestOpenAndClose(t *testing.T) {
 // TestRollbackIsLikeARestart: a rollback resets the purge threshold, the time of the last write, and the record of which segment was opened
 // last.
 func TestRollbackIsLikeARestart(t *testing.T) {
-	j, w := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.Must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo), j.PurgeLogsOlderThan(w.Info(), 4), j.DoRollback()))
 	if s := j.Snapshot(); s.KeepFrom != 0 || !s.LastWrite.IsZero() {
 		t.Errorf("KeepFrom = %d, LastWrite = %v; want both reset", s.KeepFrom, s.LastWrite)
@@ -178,7 +178,7 @@ func TestRollbackIsLikeARestart(t *testing.T) {
 // moves the committed txid.
 func TestEventsOfAWriter(t *testing.T) {
 	clock := jt.NewClock()
-	env := jt.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	env := jt.NewEnv(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if op.Path == jt.InProgressPath {
 			clock.Advance(map[string]time.Duration{"writeat": time.Second, "syncdata": time.Minute}[op.Kind])
 		}

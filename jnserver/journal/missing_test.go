@@ -18,7 +18,7 @@ import (
 // it takes the lock.
 func TestDropMissingWorksInBatches(t *testing.T) {
 	const segments, most = 1200, 500
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	file := func(i int) string {
 		return fmt.Sprintf("%s/current/%s", jt.Root, storage.FinalizedName(storage.TxID(i), storage.TxID(i)))
 	}
@@ -76,7 +76,7 @@ func TestDropMissingWorksInBatches(t *testing.T) {
 // refuses to start the segment again. DropMissing itself fails if it cannot list the directory.
 func TestCallFindsAMissingFile(t *testing.T) {
 	f := failingOn("readdir", "/current")
-	env := jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch)
+	env := jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch)
 	vanished := jt.RecordEvents[journal.SegmentsVanished](&env.Events)
 	j, w := jt.Written(t, env)
 	jt.Must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), env.FS.Remove(jt.FinalizedPath)))

@@ -14,7 +14,7 @@ import (
 // rollback. After a format it gets the layout version of the format request.
 func TestPreparedLayout(t *testing.T) {
 	const older = jt.Layout + 1
-	env, tasks := jt.NewEnv(memfs.NewMem(), jt.NoFetch), 0
+	env, tasks := jt.NewEnv(memfs.New(), jt.NoFetch), 0
 	env.Background = func(task func()) { tasks++; task() }
 	j, w := jt.Written(t, env)
 	jt.Must(t, wantValue(tasks, 2, nil))

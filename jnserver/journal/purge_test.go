@@ -13,7 +13,7 @@ import (
 
 // TestPurgeAfterClose: no purged file is removed after Close, when another process may have the directory.
 func TestPurgeAfterClose(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := jt.NewEnv(mem, jt.NoFetch)
 	var remove func()
 	env.Background = func(task func()) { remove = task }
@@ -29,7 +29,7 @@ func TestPurgeAfterClose(t *testing.T) {
 
 // TestPurgeForgetsDamageOnlyOfPurgedSegments: prepareRecovery of a truncated segment keeps failing until a purge removes that segment.
 func TestPurgeForgetsDamageOnlyOfPurgedSegments(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Truncate(t, mem, jt.InProgressPath, 8)
 	w := jt.NewWriter(t, j, 2)
@@ -49,7 +49,7 @@ func TestPurgeForgetsDamageOnlyOfPurgedSegments(t *testing.T) {
 // TestPurgeOfAMissingSegment: prepareRecovery of a missing segment fails until a purge would have removed its file anyway.
 func TestPurgeOfAMissingSegment(t *testing.T) {
 	for file, keeps := range map[string]storage.TxID{jt.InProgressPath: 4, jt.FinalizedPath: 8} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 		if file == jt.FinalizedPath {
 			finalizeSegment4(t, j, w)
@@ -65,7 +65,7 @@ func TestPurgeOfAMissingSegment(t *testing.T) {
 // reported once it is purged.
 func TestPurgeOfAnOldSegment(t *testing.T) {
 	f := failingOn("remove", storage.FinalizedName(1, 3))
-	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch))
 	finalizeSegment4(t, j, w)
 	f.Armed = true
 	jt.Must(t, j.PurgeLogsOlderThan(w.Info(), 4))

@@ -68,7 +68,7 @@ type walk struct {
 }
 
 func newWalk(t *testing.T, seed uint64) *walk {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	jt.Must(t, mem.MkdirAll(jt.EditsDir, 0o755))
 	w := &walk{t: t, r: rand.New(rand.NewPCG(seed, 1)), mem: jt.Everything(mem), m: newWalkModel(),
 		good: map[string]int{}, bad: map[string]int{}}

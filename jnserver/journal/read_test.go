@@ -33,7 +33,7 @@ func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 					}
 				}
 			}
-			fs := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+			fs := memfs.Inject(memfs.New(), func(op memfs.Op) error {
 				if j == nil || within {
 					return nil
 				}

@@ -20,7 +20,7 @@ import (
 func TestAcceptOverUnreadableSegment(t *testing.T) {
 	for name, offset := range map[string]int64{"first frame": 8 + 13, "second frame": 8 + jt.FrameLen + 13} {
 		t.Run(name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			env := jt.NewEnv(mem, jt.FetchBytes(jt.SegmentFile(4, 5)))
 			j, w := jt.Written(t, env)
 			w.Committed = 8
@@ -40,7 +40,7 @@ func TestAcceptOverUnreadableSegment(t *testing.T) {
 func TestPrepareCompletesAccept(t *testing.T) {
 	for name, last := range map[string]storage.TxID{"shorter": 7, "longer": 12} {
 		t.Run(name, func(t *testing.T) {
-			mem, fails, renamed := memfs.NewMem(), "rename", false
+			mem, fails, renamed := memfs.New(), "rename", false
 			j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(mem, func(op memfs.Op) error {
 				if op.Kind == "rename" && strings.Contains(op.Path, ".epoch=2") && op.To == jt.InProgressPath {
 					renamed = fails != "rename"
@@ -81,7 +81,7 @@ func accept(t *testing.T, j *journal.Journal, w *jt.Writer, first, last storage.
 // TestAcceptFailsIfRecordCannotBeWritten: if the recovery record cannot be written, acceptRecovery fails and leaves no downloaded file
 // behind.
 func TestAcceptFailsIfRecordCannotBeWritten(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	f := &jt.Fault{Match: func(op memfs.Op) bool { return op.Kind == "writeat" && strings.Contains(op.Path, "/paxos/") }}
 	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(mem, f.Hook), jt.FetchBytes(jt.SegmentFile(4, 9))))
 	w, before := jt.NewWriter(t, j, 2), jt.Names(t, mem, jt.CurrentDir)
@@ -95,7 +95,7 @@ func TestAcceptFailsIfRecordCannotBeWritten(t *testing.T) {
 
 // TestAcceptOfAFinalizedRange: acceptRecovery of an already finalized segment writes no recovery record, and deletes an old one.
 func TestAcceptOfAFinalizedRange(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	w := jt.NewWriter(t, j, 2)
 	jt.Must(t, accept(t, j, w, 4, 8))
@@ -111,7 +111,7 @@ func TestAcceptOfAFinalizedRange(t *testing.T) {
 // TestAcceptAgain: a later recovery replaces what an earlier one accepted, and the recovery record is ignored once the segment is
 // finalized.
 func TestAcceptAgain(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.FetchBytes(jt.SegmentFile(4, 9))))
 	jt.Must(t, accept(t, j, jt.NewWriter(t, j, 2), 4, 8))
 	w := jt.NewWriter(t, j, 3)
@@ -137,7 +137,7 @@ func TestAcceptAgain(t *testing.T) {
 
 // TestAcceptOfAnEarlierSegment: the recovery of an earlier segment leaves the highest txid where it is, with a download or without.
 func TestAcceptOfAnEarlierSegment(t *testing.T) {
-	j, w := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(4, 9))))
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.FetchBytes(jt.SegmentFile(4, 9))))
 	jt.Must(t, j.StartLogSegment(w.Info(), 10, jt.Layout))
 	jt.Must(t, j.Write(w.Info(), jt.Writes(10, 10, 12)))
 	w = jt.NewWriter(t, j, 2)
@@ -166,7 +166,7 @@ func TestAcceptBeforeAStartedSegment(t *testing.T) {
 		"no segment started":       {committed: 8},
 		"same segment started":     {committed: 3, started: 4},
 	} {
-		j := jt.Open(t, jt.NewEnv(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(4, 8))))
+		j := jt.Open(t, jt.NewEnv(memfs.New(), jt.FetchBytes(jt.SegmentFile(4, 8))))
 		jt.Must(t, j.Format(jt.FormatRequest()))
 		w := &jt.Writer{Epoch: 1, Committed: c.committed}
 		jt.Must(t, j.Heartbeat(w.Info()))
@@ -215,7 +215,7 @@ func (urlCheckingFetcher) CheckURL(url string) error {
 // TestAcceptRejectsInvalidRequests: acceptRecovery refuses a malformed URL, an invalid range, and an epoch lower than that of the existing
 // recovery record.
 func TestAcceptRejectsInvalidRequests(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jt.Written(t, jt.NewEnv(mem, urlCheckingFetcher{jt.NoFetch}))
 	wantCause(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8}, ""), fs.ErrInvalid)
 	jt.WantError(t, accept(t, j, w, 4, 3), javaerr.IllegalArgument, "bad recovery state")
@@ -225,7 +225,7 @@ func TestAcceptRejectsInvalidRequests(t *testing.T) {
 
 // TestAcceptBeforeAnEmptySegment: an accepted copy holds the highest txid if the only later segment is empty.
 func TestAcceptBeforeAnEmptySegment(t *testing.T) {
-	j, w := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.FetchBytes(jt.SegmentFile(9, 12))))
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.FetchBytes(jt.SegmentFile(9, 12))))
 	jt.Must(t, errors.Join(j.StartLogSegment(w.Info(), 13, jt.Layout), accept(t, j, w, 9, 12)))
 	jt.Must(t, wantValue(j.Snapshot().Highest, 12, nil))
 }
@@ -234,7 +234,7 @@ func TestAcceptBeforeAnEmptySegment(t *testing.T) {
 // finalized.
 func TestPrepareDoesNotRereadOwnFinalizedSegment(t *testing.T) {
 	f := failingOn("open", jt.FinalizedPath)
-	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch))
 	finalizeSegment4(t, j, w)
 	f.Armed = true
 	jt.Must(t, prepareError(j, w, 4))
@@ -245,7 +245,7 @@ func TestPrepareDoesNotRereadOwnFinalizedSegment(t *testing.T) {
 func TestPrepareOfAnEmptySegment(t *testing.T) {
 	file := jt.CurrentDir + storage.InProgressName(9)
 	f := &jt.Fault{}
-	env := jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch)
+	env := jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch)
 	j, w := jt.Written(t, env)
 	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
 	for _, kind := range []string{"readat", "open", "rename"} {

@@ -40,7 +40,7 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var asked []string
-			env := jt.NewEnv(memfs.NewMem(), jt.FetchFunc(func(_ context.Context, url string, dst io.Writer) (int64, error) {
+			env := jt.NewEnv(memfs.New(), jt.FetchFunc(func(_ context.Context, url string, dst io.Writer) (int64, error) {
 				asked = append(asked, url)
 				file, has := c.files[url]
 				if !has {
@@ -86,7 +86,7 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 // sources share one minute, which is how long the writer waits.
 func TestFallbackSourcesHaveTimeout(t *testing.T) {
 	var asked []string
-	env := jt.NewEnv(memfs.NewMem(), jt.FetchFunc(func(ctx context.Context, url string, _ io.Writer) (int64, error) {
+	env := jt.NewEnv(memfs.New(), jt.FetchFunc(func(ctx context.Context, url string, _ io.Writer) (int64, error) {
 		asked = append(asked, url)
 		return 0, errors.Join(errors.New("404"), ctx.Err())
 	}))
@@ -110,7 +110,7 @@ func TestFallbackSourcesHaveTimeout(t *testing.T) {
 // TestLocalErrorEndsDownload: after an error of this node's disk no other source is asked.
 func TestLocalErrorEndsDownload(t *testing.T) {
 	full := false
-	env := jt.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	env := jt.NewEnv(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if full && op.Kind == "writeat" && strings.HasSuffix(op.Path, ".part") {
 			return jt.ErrDisk
 		}
@@ -143,7 +143,7 @@ func TestWrongDownloads(t *testing.T) {
 		"no header": {}, "damaged": damaged, "damaged after the end": after,
 	} {
 		t.Run(name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			j, _ := jt.Written(t, jt.NewEnv(mem, jt.FetchBytes(data)))
 			w := jt.NewWriter(t, j, 2)
 			before := jt.Names(t, mem, jt.Root+"/current")

@@ -21,7 +21,7 @@ import (
 
 const renewedPath = jt.CurrentDir + "gojn.renewed"
 
-// slowStart is a journal that was restarted after coretest.Fill. Its startup rewrite blocks in a sync until finish is called.
+// slowStart is a journal that was restarted after journaltest.Fill. Its startup rewrite blocks in a sync until finish is called.
 type slowStart struct {
 	*journal.Journal
 	journal.Repairs
@@ -37,7 +37,7 @@ func (s *slowStart) NeededToFinalize(context.Context, storage.TxID) bool { retur
 func withSlowStart(t *testing.T, before func(*testing.T, *journal.Journal, *jt.Writer), test func(*testing.T, *slowStart)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &slowStart{mem: memfs.NewMem(), gate: jt.NewGate()}
+		s := &slowStart{mem: memfs.New(), gate: jt.NewGate()}
 		if s.Journal, s.w = jt.Written(t, jt.NewEnv(s.mem, jt.NoFetch)); before != nil {
 			before(t, s.Journal, s.w)
 		}
@@ -300,7 +300,7 @@ func TestBackgroundRewrite_DroppedTail(t *testing.T) {
 
 // TestBackgroundRewrite_NotOfOwnSegments: a segment that this process wrote needs no rewrite when a discard makes it the last segment.
 func TestBackgroundRewrite_NotOfOwnSegments(t *testing.T) {
-	j := jt.Open(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j := jt.Open(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.Must(t, j.Format(jt.FormatRequest()))
 	w := jt.NewWriter(t, j, 1)
 	for first := range storage.TxID(2) {

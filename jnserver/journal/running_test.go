@@ -11,7 +11,7 @@ import (
 func TestRunning(t *testing.T) {
 	hangs, healed := make(chan struct{}), make(chan struct{})
 	hanging := false
-	fsys := memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	fsys := memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if hanging && op.Kind == "syncdata" {
 			hanging = false
 			close(hangs)

@@ -19,7 +19,7 @@ import (
 // TestStartOverIsEmpty: starting a one-transaction segment again empties it, so the manifest and the highest txid no longer include that
 // transaction.
 func TestStartOverIsEmpty(t *testing.T) {
-	j, w := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.Must(t, j.StartLogSegment(w.Info(), 20, jt.Layout))
 	jt.Must(t, j.Write(w.Info(), jt.Writes(20, 20, 20)))
 	jt.Must(t, j.StartLogSegment(w.Info(), 20, jt.Layout))
@@ -44,7 +44,7 @@ func TestStartOverThatFails(t *testing.T) {
 		began = began || op.Kind == "writeat" && op.Path == jt.InProgressPath
 		return began && (op.Kind == "writeat" || op.Kind == "remove")
 	}}
-	j := jt.Open(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch))
+	j := jt.Open(t, jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch))
 	jt.Must(t, j.Format(jt.FormatRequest()))
 	w := jt.NewWriter(t, j, 1)
 	jt.Must(t, j.StartLogSegment(w.Info(), 4, jt.Layout))
@@ -64,7 +64,7 @@ func TestStartOverThatFails(t *testing.T) {
 // TestDeletedRecoveryRecordStaysDeleted: if a node is killed after startLogSegment deletes a recovery record but before it syncs the
 // deletion, a power cut does not bring the record back once the next process has written the segment.
 func TestDeletedRecoveryRecordStaysDeleted(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	f := &jt.Fault{}
 	f.Match = func(op memfs.Op) bool { // simulate a kill: the sync of paxos/ and all later operations fail
 		killed := op.Kind == "syncdir" && strings.HasSuffix(op.Path, "/paxos")
@@ -99,7 +99,7 @@ func TestDeletedRecoveryRecordStaysDeleted(t *testing.T) {
 
 // TestFinalizeEmptyRange: a segment without a transaction cannot be finalized, and stays open; Java would name it edits_4-3.
 func TestFinalizeEmptyRange(t *testing.T) {
-	j := jt.Open(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j := jt.Open(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.Must(t, j.Format(jt.FormatRequest()))
 	w := jt.NewWriter(t, j, 1)
 	jt.Must(t, j.StartLogSegment(w.Info(), 4, jt.Layout))
@@ -111,7 +111,7 @@ func TestFinalizeEmptyRange(t *testing.T) {
 // to its expected length and fill the lost part with zeros.
 func TestFinalizeShortenedFile(t *testing.T) {
 	for _, size := range []int64{0, 3, editlog.HeaderLen, editlog.HeaderLen + jt.FrameLen/2, editlog.HeaderLen + 5*jt.FrameLen - 1} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 		jt.ModifyFile(t, mem, jt.InProgressPath, func(b []byte) []byte { return b[:size] })
 		jt.WantError(t, j.FinalizeLogSegment(w.Info(), 4, 8), javaerr.IOException, "bytes on disk but 113 were written")
@@ -126,7 +126,7 @@ func TestFinalizeShortenedFile(t *testing.T) {
 // TestFinalizeLostTransactions: a segment that has lost acknowledged transactions since the last newEpoch cannot be finalized, at either
 // its remaining or its original end.
 func TestFinalizeLostTransactions(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	w := jt.NewWriter(t, j, 2)
 	jt.Truncate(t, mem, jt.InProgressPath, 8+3*jt.FrameLen)
@@ -140,7 +140,7 @@ func TestFinalizeLostTransactions(t *testing.T) {
 // TestStartAfterUnreadableEnd: newEpoch fails while the journal cannot determine its last segment, and a segment that is started afterwards
 // is not mistaken for an empty one.
 func TestStartAfterUnreadableEnd(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	f := &jt.Fault{Match: func(op memfs.Op) bool { return op.Kind == "rename" && strings.HasSuffix(op.To, storage.SuffixEmpty) }}
 	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(mem, f.Hook), jt.NoFetch))
 	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
@@ -166,7 +166,7 @@ func TestStartAfterUnreadableEnd(t *testing.T) {
 
 // TestInvalidWriterCallsAreRefused: calls that start, write or finalize a segment are validated against the journal's state on disk.
 func TestInvalidWriterCallsAreRefused(t *testing.T) {
-	j, w := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.WantError(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: math.MaxInt64}), javaerr.IllegalArgument, "Bad number")
 	w.Epoch++
 	jt.WantError(t, j.Write(w.Info(), jt.Writes(4, 9, 9)), javaerr.IOException, "is not the current writer epoch")
@@ -180,7 +180,7 @@ func TestInvalidWriterCallsAreRefused(t *testing.T) {
 // TestSegmentZero: a segment may begin at txid 0, as on Java's node. Its header has the writer's layout version, or else that of VERSION.
 func TestSegmentZero(t *testing.T) {
 	for given, want := range map[int32]int32{0: jt.Layout, -64: -64} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		env := jt.NewEnv(mem, jt.NoFetch)
 		j := jt.Open(t, env)
 		jt.Must(t, j.Format(jt.FormatRequest()))
@@ -201,7 +201,7 @@ func TestSegmentZero(t *testing.T) {
 // TestFinalizeAfterAStartOver: if the next segment was emptied by being started again, finalizing a segment makes it the one that holds the
 // highest txid.
 func TestFinalizeAfterAStartOver(t *testing.T) {
-	j, w := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
 	jt.Must(t, j.Write(w.Info(), jt.Writes(9, 9, 9)))
 	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
@@ -214,7 +214,7 @@ func TestFinalizeAfterAStartOver(t *testing.T) {
 // TestRefinalizeMissingSegmentDuringUpgrade: after doPreUpgrade, finalizing an already finalized segment fails if its file is gone, even
 // though it is still in the segment list.
 func TestRefinalizeMissingSegmentDuringUpgrade(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Must(t, j.DoPreUpgrade())
 	for _, dir := range []string{"/current/", "/previous.tmp/"} {
@@ -227,7 +227,7 @@ func TestRefinalizeMissingSegmentDuringUpgrade(t *testing.T) {
 
 // TestStartOverLostTransactions: a segment that has lost all acknowledged transactions but its first is not started again.
 func TestStartOverLostTransactions(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Truncate(t, mem, jt.InProgressPath, 8+jt.FrameLen)
 	jt.WantError(t, j.StartLogSegment(w.Info(), 4, jt.Layout), javaerr.IllegalState, "acknowledged txid 8")
@@ -246,7 +246,7 @@ func TestCallsThatAbortOpenSegment(t *testing.T) {
 		"upgrade":                            func() error { return j.DoPreUpgrade() },
 		"the node is stopping":               func() error { return j.Close() },
 	} {
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.New(), jt.NoFetch)
 		aborted := jt.RecordEvents[journal.SegmentAborted](&env.Events)
 		j, w = jt.Written(t, env)
 		jt.Must(t, call())

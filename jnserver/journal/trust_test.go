@@ -42,7 +42,7 @@ func TestLostTransactions(t *testing.T) {
 		{"finalized, removed", true, remove, journal.Missing},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			env := jt.NewEnv(mem, jt.FetchBytes(jt.SegmentFile(4, 8)))
 			j, w := jt.Written(t, env)
 			file := jt.InProgressPath
@@ -76,7 +76,7 @@ func withFailingSyncs(mem *memfs.Mem, refuse *bool) vfs.FS {
 func TestFailedSync(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		t.Run(fmt.Sprintf("restart %t", restart), func(t *testing.T) {
-			mem, refuse := memfs.NewMem(), false
+			mem, refuse := memfs.New(), false
 			j, w := jt.Written(t, jt.NewEnv(withFailingSyncs(mem, &refuse), jt.NoFetch))
 			refuse = true
 			if err := j.Write(w.Info(), jt.Writes(4, 9, 10)); err == nil {
@@ -102,7 +102,7 @@ func TestFailedSync(t *testing.T) {
 // TestWriterContinuesAfterFailedSync: a node whose sync has failed accepts the writer's next segment.
 func TestWriterContinuesAfterFailedSync(t *testing.T) {
 	refuse := false
-	j, w := jt.Written(t, jt.NewEnv(withFailingSyncs(memfs.NewMem(), &refuse), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(withFailingSyncs(memfs.New(), &refuse), jt.NoFetch))
 	refuse = true
 	if err := j.Write(w.Info(), jt.Writes(4, 9, 10)); err == nil {
 		t.Fatal("a batch was acknowledged although the disk refused the write")
@@ -116,7 +116,7 @@ func TestWriterContinuesAfterFailedSync(t *testing.T) {
 // TestLostUnsyncedBatch: if a failed sync loses a batch that was acknowledged unsynced because it was already committed, prepareRecovery
 // fails until the node has downloaded a copy of the segment.
 func TestLostUnsyncedBatch(t *testing.T) {
-	mem, refuse := memfs.NewMem(), false
+	mem, refuse := memfs.New(), false
 	mem.SetEviction(func() bool { return true })
 	j, w := jt.Written(t, jt.NewEnv(withFailingSyncs(mem, &refuse), jt.FetchBytes(jt.SegmentFile(4, 10))))
 	w.Committed = 10
@@ -136,7 +136,7 @@ func TestLostUnsyncedBatch(t *testing.T) {
 func TestUnreadableFinalizedSegment(t *testing.T) {
 	for _, recovery := range []bool{true, false} {
 		t.Run(fmt.Sprintf("recovery %t", recovery), func(t *testing.T) {
-			mem, failing := memfs.NewMem(), true
+			mem, failing := memfs.New(), true
 			j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 			jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 			jt.Must(t, j.Close())
@@ -171,7 +171,7 @@ func TestUnreadableFinalizedSegment(t *testing.T) {
 // TestUnreadableOpenSegment: a segment that this process has written and cannot read is replaced by another node's copy.
 func TestUnreadableOpenSegment(t *testing.T) {
 	unreadable := false
-	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if unreadable && op.Path == jt.InProgressPath && strings.HasPrefix(op.Kind, "read") {
 			return jt.ErrDisk
 		}
@@ -188,7 +188,7 @@ func TestUnreadableOpenSegment(t *testing.T) {
 // TestSegmentThatCannotBeOpened: a lack of file descriptors fails the call and leaves the segment trusted.
 func TestSegmentThatCannotBeOpened(t *testing.T) {
 	full := false
-	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), func(op memfs.Op) error {
+	j, _ := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), func(op memfs.Op) error {
 		if full && op.Path == jt.InProgressPath && op.Kind == "open" {
 			return syscall.EMFILE
 		}
@@ -209,7 +209,7 @@ func TestSegmentsOfAnotherProcess(t *testing.T) {
 		"finalized": storage.FinalizedName(4, 8), "in progress": storage.InProgressName(4),
 	} {
 		t.Run(name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 			jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout)) // newEpoch looks at this one alone
 			jt.Must(t, j.Write(w.Info(), jt.Writes(9, 9, 10)))
@@ -259,7 +259,7 @@ func TestMissingIsNotForgotten(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mem, full := memfs.NewMem(), false
+			mem, full := memfs.New(), false
 			j, w := jt.Written(t, jt.NewEnv(memfs.Inject(mem, func(op memfs.Op) error {
 				if full && op.Kind == "writeat" && strings.Contains(op.Path, "edits_inprogress") {
 					return errFull
@@ -284,7 +284,7 @@ func TestMissingIsNotForgotten(t *testing.T) {
 // TestMissingFoundByListing: prepareRecovery also fails for a segment that is found missing when the directory is listed again after an I/O
 // error.
 func TestMissingFoundByListing(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	f := &jt.Fault{Match: func(op memfs.Op) bool { return op.Kind == "syncdir" }}
 	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(mem, f.Hook), jt.NoFetch))
 	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
@@ -301,7 +301,7 @@ func TestMissingFoundByListing(t *testing.T) {
 // TestDamagedStaysDamaged: a corrupt finalized segment is recovered without a download. If its file is then deleted, prepareRecovery fails,
 // and the segment is still reported as Damaged.
 func TestDamagedStaysDamaged(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	w.Committed = 8
 	jt.Must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), j.Heartbeat(w.Info()), j.Close()))
@@ -320,7 +320,7 @@ func TestDamagedStaysDamaged(t *testing.T) {
 // TestOpenSegmentIsRemoved: if the file of the newest segment is deleted, newEpoch still reports that segment as the last one, not an
 // earlier segment that exists.
 func TestOpenSegmentIsRemoved(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Must(t, mem.Remove(jt.InProgressPath))
 	jt.Must(t, j.DoPreUpgrade()) // which lists the directory
@@ -334,7 +334,7 @@ func TestOpenSegmentIsRemoved(t *testing.T) {
 // TestFileIsGoneWhenItIsOpened: a finalized segment whose file disappears between listing and opening is marked Missing and left out of the
 // manifest.
 func TestFileIsGoneWhenItIsOpened(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	w.Committed = 8
 	jt.Must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), j.Close()))
@@ -362,7 +362,7 @@ func TestBadChecksumInLastFrame(t *testing.T) {
 		"not accepted":                   {5, 0, true},
 		"the only frame":                 {1, 0, true},
 	} {
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.New(), jt.NoFetch)
 		j := jt.Open(t, env)
 		jt.Must(t, j.Format(jt.FormatRequest()))
 		w := jt.NewWriter(t, j, 1)
@@ -389,7 +389,7 @@ func TestBadChecksumInLastFrame(t *testing.T) {
 // TestFinalizeVerifies: a segment whose sync has failed can be finalized once its file can be rewritten.
 func TestFinalizeVerifies(t *testing.T) {
 	f := &jt.Fault{Match: func(op memfs.Op) bool { return op.Kind == "syncdata" }}
-	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.NewMem(), f.Hook), jt.NoFetch))
+	j, w := jt.Written(t, jt.NewEnv(memfs.Inject(memfs.New(), f.Hook), jt.NoFetch))
 	f.Armed = true
 	if j.Write(w.Info(), jt.Writes(4, 9, 9)) == nil {
 		t.Fatal("the write has not failed")
@@ -410,7 +410,7 @@ func TestBadSegmentWhy(t *testing.T) {
 // TestCorruptLengthCausesNoLargeAllocation: a huge length field in a corrupt segment does not make startup or recovery allocate that much
 // memory.
 func TestCorruptLengthCausesNoLargeAllocation(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := jt.NewEnv(mem, jt.NoFetch)
 	earlier, _ := jt.Written(t, env)
 	jt.Must(t, earlier.Close())
@@ -440,7 +440,7 @@ func hasEdits(path string) bool { return strings.Contains(path, "edits_") || pat
 // TestLastSegmentIsRemembered: prepareRecovery fails if the node loses the file of the finalized segment that was the last one at startup
 // or after a discard.
 func TestLastSegmentIsRemembered(t *testing.T) {
-	env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+	env := jt.NewEnv(memfs.New(), jt.NoFetch)
 	j, w := jt.Written(t, env)
 	jt.Must(t, errors.Join(j.StartLogSegment(w.Info(), 9, jt.Layout), j.Write(w.Info(), jt.Writes(9, 9, 9))))
 	jt.Must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), j.DiscardSegments(9), env.FS.Rename(jt.FinalizedPath, "/kept")))
@@ -456,7 +456,7 @@ func TestLastSegmentIsRemembered(t *testing.T) {
 // if storage.Dir has already verified the file before prepareRecovery.
 func TestMissingFileReturns(t *testing.T) {
 	for _, verified := range []bool{false, true} {
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.New(), jt.NoFetch)
 		trusted := jt.RecordEvents[journal.SegmentTrusted](&env.Events)
 		j, w := jt.Written(t, env)
 		finalizeSegment4(t, j, w)
@@ -476,7 +476,7 @@ func TestMissingFileReturns(t *testing.T) {
 // TestBadChecksumAfterAcknowledgedEdits: a bad checksum does not make a segment corrupt if it comes after the last frame that this process
 // acknowledged, even if the writer has moved on to a later segment.
 func TestBadChecksumAfterAcknowledgedEdits(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Must(t, j.StartLogSegment(w.Info(), 10, jt.Layout))
 	jt.WriteFile(t, mem, jt.InProgressPath, jt.SegmentFile(4, 9))

@@ -91,7 +91,7 @@ var upgradeSteps = []upgradeStep{
 func TestKilledInAnUpgrade(t *testing.T) {
 	for _, step := range upgradeSteps {
 		t.Run(step.name, func(t *testing.T) {
-			mem := memfs.NewMem()
+			mem := memfs.New()
 			armed := false
 			var left []*memfs.Mem
 			snapshot := func() { left = append(left, jt.Everything(mem), mem.CrashClone(nil)) }
@@ -154,7 +154,7 @@ func (s *upgradeStep) checkAfterRestart(t *testing.T, disk *memfs.Mem) {
 
 // TestRemovedDirectoryIsReported: finalizing an upgrade emits an event for the removal of the pre-upgrade directory.
 func TestRemovedDirectoryIsReported(t *testing.T) {
-	env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+	env := jt.NewEnv(memfs.New(), jt.NoFetch)
 	altered := jt.RecordEvents[journal.FileAltered](&env.Events)
 	j, _ := jt.Written(t, env)
 	jt.Must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo), j.DoFinalize()))
@@ -176,7 +176,7 @@ func TestWriterAbandonsAnUpgrade(t *testing.T) {
 		"recovery of segment 4":                             func() error { return accept(t, j, w, 4, 8) },
 		"a NameNode is discarding the segments from txid 4": func() error { return j.DiscardSegments(4) },
 	} {
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.New(), jt.NoFetch)
 		abandoned := jt.RecordEvents[journal.UpgradeAbandoned](&env.Events)
 		j, w = jt.Written(t, env)
 		jt.Must(t, errors.Join(j.DoPreUpgrade(), call()))
@@ -201,7 +201,7 @@ func TestUpgradeReloadsPromisedEpoch(t *testing.T) {
 // TestUpgradeOfARestoredDirectory: if a directory was empty at startup and is restored before doUpgrade, the journal knows its highest txid
 // after the upgrade.
 func TestUpgradeOfARestoredDirectory(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := jt.Written(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Must(t, errors.Join(j.DoPreUpgrade(), j.Close(), mem.Rename(jt.Root, "/kept"), mem.Mkdir(jt.Root, 0o755)))
 	j = jt.Open(t, jt.NewEnv(mem, jt.NoFetch))

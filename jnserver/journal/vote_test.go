@@ -174,7 +174,7 @@ func TestVoteEvents(t *testing.T) {
 // TestWipedCurrentWithPreviousDirectory: a wiped current/ next to a previous/ is not mistaken for an interrupted upgrade, and the promised
 // epoch in previous/ still applies.
 func TestWipedCurrentWithPreviousDirectory(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := jt.NewEnv(mem, jt.NoFetch)
 	j, _ := jt.Written(t, env)
 	jt.Must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(jt.UpgradedInfo)))
@@ -286,8 +286,8 @@ func TestWipedJournalQueriesPeersBeforeAcceptingWriter(t *testing.T) {
 // committed, and refuses to start a segment among them. The new segment alone is not enough, because a recovery ignores it while it is
 // empty.
 func TestRegainingVotePersistsCommittedTxID(t *testing.T) {
-	other, _ := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
-	mem := memfs.NewMem()
+	other, _ := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
+	mem := memfs.New()
 	j := jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
 	jt.Must(t, j.FormatLikePeer(other.Snapshot().Info))
 	jt.Must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 1}, 9, jt.Layout))
@@ -305,9 +305,9 @@ func TestRegainingVotePersistsCommittedTxID(t *testing.T) {
 // the previous segment. An in-progress copy may come from a node that missed a recovery, and may reach the committed txid with a batch that
 // the recovery dropped.
 func TestVoteDoesNotBringBackADroppedBatch(t *testing.T) {
-	other, _ := jt.Written(t, jt.NewEnv(memfs.NewMem(), jt.NoFetch))
+	other, _ := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
 	for _, end := range []storage.TxID{8, 20} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		j := jt.Open(t, jt.NewEnv(mem, jt.NoFetch))
 		jt.Must(t, j.FormatLikePeer(other.Snapshot().Info))
 		jt.Must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 1}, 9, jt.Layout))
@@ -436,7 +436,7 @@ func TestWasEmptied(t *testing.T) {
 		peers           journal.Peers
 		formatted, want bool
 	}{{&jt.Peers{Highest: 1}, false, true}, {&jt.Peers{Highest: 1}, true, false}, {&jt.Peers{}, false, false}, {nil, false, false}} {
-		env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jt.NewEnv(memfs.New(), jt.NoFetch)
 		env.Peers = c.peers
 		j := jt.Open(t, env)
 		if c.formatted {
@@ -450,7 +450,7 @@ func TestWasEmptied(t *testing.T) {
 
 // TestFormatOfAnEmptiedNode: a journal that was wiped while running detects this before a format, and does not vote after that format.
 func TestFormatOfAnEmptiedNode(t *testing.T) {
-	env := jt.NewEnv(memfs.NewMem(), jt.NoFetch)
+	env := jt.NewEnv(memfs.New(), jt.NoFetch)
 	env.Peers = &jt.Peers{Highest: 1}
 	j, _ := jt.Written(t, env)
 	jt.Must(t, env.FS.RemoveAll(jt.Root+"/current"))

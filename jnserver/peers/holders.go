@@ -78,7 +78,7 @@ func (p *Peers) Holder(ctx context.Context, jid, name string, first storage.TxID
 }
 
 // queryHolder queries one node about the segment that begins at first, and sets h.URL to the node's base URL. For a
-// Java JournalNode or an older gojn release, it derives the segment's state from the manifest.
+// Java JournalNode, it derives the segment's state from the manifest.
 func (p *Peers) queryHolder(ctx context.Context, n node, j Journal, first storage.TxID) (h quorum.Holder, a stateResult) {
 	p.forgetRefusals()
 	ctx, cancel := p.withTimeout(ctx, p.cfg.StateTimeout)

@@ -62,7 +62,7 @@ func (p *Peers) pollStates(ctx context.Context, j Journal, limit time.Duration) 
 	return others, answers, nil
 }
 
-// addSegments completes n from the manifests of a Java JournalNode or an older gojn release. A node without an
+// addSegments completes n from the manifests of a Java JournalNode. A node without an
 // in-progress segment is not writing. The converse does not hold, because a restarted Java JournalNode still lists its
 // in-progress file.
 func (p *Peers) addSegments(ctx context.Context, n *quorum.Node, peer Peer, j Journal, since storage.TxID, earlier []quorum.Node) {

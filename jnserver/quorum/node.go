@@ -31,7 +31,7 @@ type Node struct {
 	// node's promise.
 	ReportedPromise storage.Epoch
 	// LacksProgress is set if the node's getJournalState response contains neither Writer nor Last, as is the case for Java
-	// JournalNodes and older gojn releases.
+	// JournalNodes.
 	LacksProgress bool
 	// Writing indicates whether the running process has a segment open for a writer. An in-progress file is no proof of
 	// that, since an earlier process may have left it behind.

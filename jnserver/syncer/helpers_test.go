@@ -271,7 +271,7 @@ func (l *logBuffer) count(part string) int {
 // it can adjust the syncer's configuration.
 func newTestNode(t testing.TB, c *fakeCluster, configure func(*syncer.Config)) *testNode {
 	t.Helper()
-	return newTestNodeOn(t, memfs.NewMem(), c, configure)
+	return newTestNodeOn(t, memfs.New(), c, configure)
 }
 
 func newTestNodeOn(t testing.TB, mem *memfs.Mem, c *fakeCluster, configure func(*syncer.Config)) *testNode {

@@ -57,7 +57,7 @@ func TestConflictingLocalEditsAreKept(t *testing.T) {
 				}
 				advanceTime(10 * time.Minute)
 				b.wantSegments("[]")
-				bad := b.node.Health()[0].Bad
+				bad := b.node.Health()[0].DamagedSegments
 				if len(bad) != 1 || !strings.Contains(bad[0].Reason, storage.InProgressName(1)+" and "+storage.FinalizedName(1, 3)) {
 					t.Errorf("health has %v", bad)
 				}

@@ -1,5 +1,5 @@
 // Package syncer downloads missing finalized segments from the other JournalNodes, like the JournalNodeSyncer of Hadoop
-// 3.x. It also schedules the repair of corrupt segments (repair.go). Package jnserver decides which segments
+// 3.x. It also schedules the repair of corrupt segments (repair.go). Package fetch decides which segments
 // are missing and whether a download may be installed.
 //
 // Each journal is synced in rounds (round.go). The first round runs as soon as the journal is open and formatted. Later

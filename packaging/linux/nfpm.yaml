@@ -26,10 +26,8 @@ contents:
   - {src: needrestart.conf, dst: /etc/needrestart/conf.d/gojn.conf, type: config|noreplace, file_info: {mode: 0644}}
 
 scripts:
-  preinstall: preinstall.sh
   postinstall: postinstall.sh
   preremove: preremove.sh
-  postremove: postremove.sh
 
 rpm:
   buildhost: localhost

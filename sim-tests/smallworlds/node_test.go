@@ -174,7 +174,7 @@ type call struct {
 // blankDisk returns the disk of a freshly formatted node or, if wiped is set, of a node that lost its disk and had only
 // its VERSION file restored.
 func blankDisk(wiped bool) *memfs.Mem {
-	n := boot(settings{}, memfs.NewMem())
+	n := boot(settings{}, memfs.New())
 	must(n.journal.Format(jt.FormatRequest()))
 	if wiped {
 		must(n.mem.Remove(currentDir + "last-promised-epoch"))

@@ -21,11 +21,18 @@ func makeFrames(first, last editlog.TxID) (list [][]byte) {
 	return list
 }
 
+// compare returns the number of transactions that the two copies share.
 func compare(damaged io.ReaderAt, size int, whole []byte) (int64, error) {
-	return editlog.Compare(damaged, int64(size), bytes.NewReader(whole), int64(len(whole)))
+	here, errHere := editlog.ReadCopy(damaged, int64(size), 0)
+	there, errThere := editlog.ReadCopy(bytes.NewReader(whole), int64(len(whole)), 0)
+	if err := errors.Join(errHere, errThere); err != nil {
+		return 0, err
+	}
+	like, err := here.Compare(there, 0)
+	return like.Frames, err
 }
 
-// TestCompare: a copy is accepted only if it contains every transaction that is still readable in the damaged segment.
+// TestCompare: two copies contradict each other only if their headers differ, or a transaction that is readable in both.
 func TestCompare(t *testing.T) {
 	whole := segment(makeFrames(4, 9)...)
 	size := len(makeFrames(4, 4)[0])
@@ -69,9 +76,9 @@ func TestCompare(t *testing.T) {
 			damaged: edited(func(b []byte) []byte { copy(b[at(9):], other(9)); b[at(7)+15] ^= 1; return b })},
 		{name: "one that is longer", want: editlog.ErrDiffers, message: "txid 9", same: 5,
 			damaged: append(bytes.Clone(whole[:at(9)]), frame.Encode(3, 9, []byte("mkdir 99"))...)},
-		{name: "a transaction after the last", want: editlog.ErrDiffers, message: "txid 10 at offset " + fmt.Sprint(at(10)) + " is missing", same: 6,
+		{name: "a transaction after the last", same: 6,
 			damaged: append(bytes.Clone(whole), makeFrames(10, 10)[0]...)},
-		{name: "a transaction before the first", want: editlog.ErrDiffers, message: "txid 3", same: 5,
+		{name: "a transaction before the first", same: 5,
 			damaged: edited(func(b []byte) []byte { copy(b[at(9):], makeFrames(3, 3)[0]); return b })},
 		{name: "another layout", want: editlog.ErrDiffers, message: "layout version -66 here and -67 there",
 			damaged: edited(func(b []byte) []byte { b[3]++; return b })},
@@ -141,7 +148,8 @@ func TestCompare_Unreadable(t *testing.T) {
 		}
 	}
 	other := bytes.Clone(whole)
-	copy(other[len(other)-100:], padding(100))
+	last := frame.Encode(3, editlog.TxID(20_000), []byte("mkdir other"))
+	copy(other[len(other)-len(last):], last)
 	if _, err := compare(h, len(whole), other); !errors.Is(err, editlog.ErrDiffers) {
 		t.Errorf("what follows the holes was not compared: %v", err)
 	}

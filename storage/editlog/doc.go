@@ -20,5 +20,4 @@
 //	filetype.go    recognizing files that are not segments
 //	badpages.go    skipping pages that the disk cannot read
 //	window.go      buffered reading
-//	deprecated.go  API retained for compatibility
 package editlog

@@ -50,7 +50,7 @@ func TestBestEffortLongNeverReadsHigh(t *testing.T) {
 			checkPartialWrite(t, missing, before, after, torn)
 		}
 	}
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	f := BestEffortLong{Path: "/committed-txid", Missing: missing, FS: mem}
 	for _, value := range []int64{0x00ff, after} { // the first value creates the file
 		if err := f.Set(value); err != nil {
@@ -72,7 +72,7 @@ func TestBestEffortLongNeverReadsHigh(t *testing.T) {
 // checkPartialWrite makes an update fail once torn bytes have been written. It checks that the file then reads as the
 // old value or as missing, and that a retry succeeds.
 func checkPartialWrite(t *testing.T, missing, before, after int64, torn int) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	failing := false
 	f := BestEffortLong{Path: "/committed-txid", Missing: missing, FS: memfs.Inject(mem, func(op memfs.Op) error {
 		if failing && op.Kind == "writeat" {

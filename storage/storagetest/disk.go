@@ -21,7 +21,7 @@ type Disk struct {
 }
 
 // NewDisk returns a Disk with an empty RootDir.
-func NewDisk(t testing.TB) *Disk { return DiskOn(t, memfs.NewMem()).Mkdir("") }
+func NewDisk(t testing.TB) *Disk { return DiskOn(t, memfs.New()).Mkdir("") }
 
 // DiskOn returns a Disk that modifies mem.
 func DiskOn(t testing.TB, mem *memfs.Mem) *Disk { return &Disk{t: t, Mem: mem} }

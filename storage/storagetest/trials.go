@@ -29,7 +29,7 @@ func (r Rig[D]) CheckRejectsForeignDirs(t *testing.T, more ...func(vfs.FS) error
 	for kind, files := range kinds {
 		for _, state := range states {
 			t.Run(kind+"/"+state, func(t *testing.T) {
-				disk := DiskOn(t, memfs.NewMem())
+				disk := DiskOn(t, memfs.New())
 				early := r.Core(r.open(t, disk.Mem, false))
 				disk.Mkdir("current")
 				for dir := range strings.FieldsSeq(state) {

@@ -1,5 +1,3 @@
-// Package mounts diagnoses problems with the way a file system is mounted: read-only mounts and unsafe ext4 settings.
-
 package vfs
 
 import (

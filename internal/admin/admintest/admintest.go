@@ -6,6 +6,8 @@ import (
 	"net/netip"
 
 	"gojn/internal/admin"
+	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/storage"
 )
@@ -47,4 +49,9 @@ func NameNodes(nameservice string, states ...admin.NameNodeState) []admin.NameNo
 // Snapshot returns a snapshot of two polls.
 func Snapshot(first, now admin.Quorum, nameNodes ...admin.NameNode) admin.Snapshot {
 	return admin.Snapshot{Polls: admin.Polls{First: first, Now: now}, NameNodes: nameNodes}
+}
+
+// HealthWith returns the health of a journal that has one fault.
+func HealthWith(kind fault.Kind, text string) *health.Journal {
+	return &health.Journal{Faults: fault.List{{Kind: kind, Text: text}}}
 }

@@ -41,7 +41,7 @@ var shorthands = map[string]string{
 	"repaired":    "Writer=0 Writing=no Votes=false fault=underRepair",
 	"quiet":       "Clock=0s Health.LastCall.At=7m Health.LastCall.Client=10.0.0.1 Health.WritingSince=7m",
 	"unreachable": "State=unknown Unreachable=true Error=timeout LastTxID=0 ClusterID=",
-	"stalled":     "Tailer.Limit=380s Tailer.SinceLoad=7m Tailer.SinceCheckpoint=7m Tailer.AsksForRolls=true",
+	"stalled":     "Tailer.Period=180s Tailer.SinceLoad=7m Tailer.SinceCheckpoint=7m Tailer.AsksForRolls=true",
 	"stuck":       "stalled LastTxID=5 CheckpointTxID=5",
 	"overlapping": "Listed=false Segments= Overlap.Older=edits_1-5 Overlap.Newer=edits_5-10",
 	"replaced":    "Health.Replaced.User=ann Health.Replaced.Client=10.0.0.9 Health.Replaced.ClusterID=CID-1 Health.Replaced.At=1h",

@@ -32,7 +32,7 @@ func TestAppendRace(t *testing.T) {
 func TestAppendSurvivesFaults(t *testing.T) {
 	w := newFixture(t).setCluster(0, ".1. .2.")
 	for at := 1; ; at++ {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		disks := []*memfs.Mem{mem}
 		count := 0
 		w.Target = memTarget(memfs.Inject(mem, func(memfs.Op) error {
@@ -88,7 +88,7 @@ func failingTarget(mem *memfs.Mem, kind string) *Target {
 // TestAppendedEntry: append records the compressed and uncompressed sizes, and removes only those partial entries that
 // no process can complete.
 func TestAppendedEntry(t *testing.T) {
-	target := appendEntries(t, memTarget(memfs.NewMem()), "1-3@0")
+	target := appendEntries(t, memTarget(memfs.New()), "1-3@0")
 	for number := 1; number <= 3; number++ {
 		nodetest.Must(t, target.store.Mkdir(fmt.Sprintf("/saved/ns1/%010d.partial-x", number)))
 	}
@@ -106,7 +106,7 @@ func TestAppendedEntry(t *testing.T) {
 // TestOnlyFirstEntryIsReadBack: appending the first entry fails on a write-only target. Later entries are not read
 // back.
 func TestOnlyFirstEntryIsReadBack(t *testing.T) {
-	c := mustOpenChain(t, failingTarget(memfs.NewMem(), "readat"))
+	c := mustOpenChain(t, failingTarget(memfs.New(), "readat"))
 	if err := c.append(t.Context(), nil, new(entry), fillFrom(strings.NewReader("x"))); !errors.Is(err, syscall.EIO) {
 		t.Errorf("the first entry: %v", err)
 	}
@@ -115,7 +115,7 @@ func TestOnlyFirstEntryIsReadBack(t *testing.T) {
 
 // TestUnrelatedDirectoriesAreIgnored: a directory whose name a backup would not generate is ignored and never pruned.
 func TestUnrelatedDirectoriesAreIgnored(t *testing.T) {
-	target := appendEntries(t, memTarget(memfs.NewMem()), "1-3@0")
+	target := appendEntries(t, memTarget(memfs.New()), "1-3@0")
 	for _, name := range []string{"0000000000", "7", "notes", startRecord{1, 5}.name(), "tail/99"} {
 		nodetest.Must(t, target.store.MkdirAll("/saved/ns1/"+name))
 	}
@@ -128,7 +128,7 @@ func TestUnrelatedDirectoriesAreIgnored(t *testing.T) {
 // TestHeadIsRemembered: a process detects the loss of the last entry even if it only read that entry and did not write
 // it.
 func TestHeadIsRemembered(t *testing.T) {
-	target := appendEntries(t, memTarget(memfs.NewMem()), "1-3@0")
+	target := appendEntries(t, memTarget(memfs.New()), "1-3@0")
 	target.heads = new(knownHeads)
 	mustReadHead(t, mustOpenChain(t, target))
 	nodetest.Must(t, target.store.RemoveAll("/saved/ns1"))
@@ -141,7 +141,7 @@ func TestHeadIsRemembered(t *testing.T) {
 // entry.
 func TestWalkBack(t *testing.T) {
 	for lost, want := range map[int]string{0: "[3 2] <nil>", 1: "[3 2] <nil>", 2: "[3] entry 2: "} {
-		c := mustOpenChain(t, appendEntries(t, memTarget(memfs.NewMem()), "1-3@0 7-9@0 10-12@0"))
+		c := mustOpenChain(t, appendEntries(t, memTarget(memfs.New()), "1-3@0 7-9@0 10-12@0"))
 		nodetest.Must(t, c.store.RemoveAll(c.entryDir(lost)))
 		var visited []int
 		err := c.walkBack(mustReadHead(t, c), func(e *entry) bool { visited = append(visited, e.Number); return true })
@@ -149,7 +149,7 @@ func TestWalkBack(t *testing.T) {
 			t.Errorf("without entry %d: %s, want %s", lost, got, want)
 		}
 	}
-	c := mustOpenChain(t, appendEntries(t, memTarget(memfs.NewMem()), "1-3@0"))
+	c := mustOpenChain(t, appendEntries(t, memTarget(memfs.New()), "1-3@0"))
 	err := c.walkBack(&entry{Number: 2, ContiguousFrom: 1, Range: txids(4, 6)}, func(*entry) bool { return true })
 	if !filestore.Refused(err) || !strings.Contains(err.Error(), "entry 2 does not follow entry 1") {
 		t.Errorf("another hash: %v", err)

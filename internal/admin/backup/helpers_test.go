@@ -105,7 +105,7 @@ func openCluster(t *testing.T, keys ...string) *admin.Cluster {
 func memTarget(fs vfs.FS) *Target { return NewTargetInFS(fs, "/saved") }
 
 func newFixture(t *testing.T) *fixture {
-	w := &fixture{T: t, mem: memfs.NewMem()}
+	w := &fixture{T: t, mem: memfs.New()}
 	w.Target = memTarget(w.mem)
 	serve := func(h http.Handler) string {
 		s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {

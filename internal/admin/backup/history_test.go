@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/servlet"
+	"gojn/jnserver/health"
 )
 
 func TestSameHistory(t *testing.T) {
@@ -41,7 +41,7 @@ func TestUnlistedSegmentIsNotDivergence(t *testing.T) {
 	from := w.source()
 	from.Poll = func() (admin.Quorum, error) {
 		q, err := w.poll()
-		q.Nodes[1].Health = &servlet.JournalHealth{DamagedSegments: []servlet.DamagedSegment{{Name: txids(3, 4).Segment().Name}}}
+		q.Nodes[1].Health = &health.Journal{DamagedSegments: []health.DamagedSegment{{Name: txids(3, 4).Segment().Name}}}
 		return q, err
 	}
 	w.mu.Unlock()

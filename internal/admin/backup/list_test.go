@@ -10,7 +10,7 @@ import (
 )
 
 func TestList(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	appendEntries(t, memTarget(mem), "1-3@0 0@0 4-6@1 7-9@2 6@2 3@2 13-15@3 14@4")
 	l, err := memTarget(memfs.Inject(mem, func(op memfs.Op) error {
 		if strings.HasSuffix(op.Path, ".zst") && op.Kind != "stat" {

@@ -109,7 +109,7 @@ func TestPrune(t *testing.T) {
 		{"the clock was ahead", "1-3@0 0@0 4-6@900/1 6@900 7-9@2 9@2 10-12@40", 40, "", "[9-12] []"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			target := appendEntries(t, memTarget(memfs.NewMem()), c.entries)
+			target := appendEntries(t, memTarget(memfs.New()), c.entries)
 			if c.lost != "" {
 				nodetest.Must(t, target.store.RemoveAll("/saved/ns1/"+c.lost))
 			}
@@ -131,7 +131,7 @@ func TestPrune(t *testing.T) {
 // TestPruneSurvivesFaults: after a kill, a power failure or an error at any file operation, the backup is still valid
 // and the next Prune finishes the work.
 func TestPruneSurvivesFaults(t *testing.T) {
-	whole := memfs.NewMem()
+	whole := memfs.New()
 	_, err := prune(t, appendEntries(t, memTarget(whole), threeImages+" 16-18@50"), 40)
 	nodetest.Must(t, err)
 	for at := 1; ; at++ {
@@ -170,14 +170,14 @@ func TestMissingFirstEntries(t *testing.T) {
 	for _, c := range []struct{ lost, want string }{
 		{"0000000003", "entries 3-3 are missing"}, {startRecord{3, 6}.name(), "entries 1-2 are missing"}, {startRecord{3, 6}.name() + "/hash", "entry 3: start-"},
 	} {
-		target := appendEntries(t, memTarget(memfs.NewMem()), threeImages)
+		target := appendEntries(t, memTarget(memfs.New()), threeImages)
 		_, err := prune(t, target, 40)
 		nodetest.Must(t, errors.Join(err, target.store.RemoveAll("/saved/ns1/"+c.lost)))
 		if got := fmt.Sprint(verify(t, target).Problems); !strings.Contains(got, c.want) {
 			t.Errorf("without %s: %s", c.lost, got)
 		}
 	}
-	target := appendEntries(t, memTarget(memfs.NewMem()), threeImages)
+	target := appendEntries(t, memTarget(memfs.New()), threeImages)
 	nodetest.Must(t, createDirWithParents(target.store, "/saved/ns1/"+startRecord{3, 6}.name(), func(tmp string) error { return writeText(target.store, tmp, startFile, "other\n") }))
 	_, err := prune(t, target, 40)
 	if names, _ := target.store.List("/saved/ns1"); err == nil || names[0] != "0000000001" || len(verify(t, target).Problems) == 0 {
@@ -188,7 +188,7 @@ func TestMissingFirstEntries(t *testing.T) {
 // TestConcurrentPrune: Verify, List and Prune report no corruption if another process prunes concurrently, and reading
 // a removed entry returns errPruned.
 func TestConcurrentPrune(t *testing.T) {
-	whole := memfs.NewMem()
+	whole := memfs.New()
 	appendEntries(t, memTarget(whole), threeImages+" 16-18@50")
 	for name, do := range map[string]func(*Target) error{
 		"verify": func(target *Target) error { return problemsError(verify(t, target).Problems) },
@@ -272,7 +272,7 @@ func TestBackupFromEarlierVersion(t *testing.T) {
 // TestPruneWithoutNewStartRecord: Prune fails if it cannot write the start record, and writes none if there is nothing
 // to remove.
 func TestPruneWithoutNewStartRecord(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	target := appendEntries(t, memTarget(mem), threeImages)
 	if p, err := prune(t, failingTarget(mem, "rename"), 40); !errors.Is(err, syscall.EIO) || p.Entries != 0 {
 		t.Errorf("%+v, %v", p, err)
@@ -295,7 +295,7 @@ func TestRetryIfPrunedGivesUp(t *testing.T) {
 	}); !errors.Is(err, errPruned) {
 		t.Errorf("%d tries: %v", tries, err)
 	}
-	target := appendEntries(t, memTarget(memfs.NewMem()), threeImages)
+	target := appendEntries(t, memTarget(memfs.New()), threeImages)
 	c := mustOpenChain(t, target)
 	_, err := prune(t, target, 40)
 	nodetest.Must(t, err)

@@ -37,7 +37,7 @@ func TestWriteIsAtomic(t *testing.T) {
 			t.Fatal(diff)
 		}
 	}
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	nodetest.Must(t, p.write(t.Context(), localStore{memfs.Inject(mem, func(memfs.Op) error {
 		if _, err := mem.Stat(p.Dir); err == nil {
 			wantWhole(mem)

@@ -119,7 +119,7 @@ func TestTailIsReplacedDuringARestore(t *testing.T) {
 		p, err := w.plan("6")
 		nodetest.Must(t, err)
 		w.setCluster(0, later).wantSave("ok")
-		out := localStore{memfs.NewMem()}
+		out := localStore{memfs.New()}
 		nodetest.Must(t, p.write(t.Context(), out, noProgress))
 		nodetest.Must(t, out.Read(p.Dir+"/current/"+txids(4, 6).Segment().Name, func(r io.Reader) error {
 			got, err := io.ReadAll(r)
@@ -196,7 +196,7 @@ func addTailTo(t *testing.T, c *chain, content string) (*entry, error) {
 // TestMisplacedTail: a second backup cannot overwrite a tail, and a renamed tail or a numbered entry is not accepted as
 // a tail.
 func TestMisplacedTail(t *testing.T) {
-	c := mustOpenChain(t, appendEntries(t, memTarget(memfs.NewMem()), "1-3@0"))
+	c := mustOpenChain(t, appendEntries(t, memTarget(memfs.New()), "1-3@0"))
 	_, err := addTailTo(t, c, "ab")
 	nodetest.Must(t, err)
 	if _, err := addTailTo(t, c, "cd"); !filestore.Refused(err) {
@@ -213,7 +213,7 @@ func TestMisplacedTail(t *testing.T) {
 // TestReadTailAfterConcurrentAppend: entries and a tail saved after a reader has listed the chain are not reported as
 // corruption, and the reader finds the finalized segment that has replaced a tail.
 func TestReadTailAfterConcurrentAppend(t *testing.T) {
-	target := appendEntries(t, memTarget(memfs.NewMem()), "1-3@0")
+	target := appendEntries(t, memTarget(memfs.New()), "1-3@0")
 	c := mustOpenChain(t, target)
 	_, err := addTailTo(t, mustOpenChain(t, appendEntries(t, target, "4-6@0 7-9@0")), "ab")
 	nodetest.Must(t, err)
@@ -228,7 +228,7 @@ func TestReadTailAfterConcurrentAppend(t *testing.T) {
 // TestUnpackTailFails: a tail with the wrong content or a missing file counts as corruption, but an inaccessible target
 // does not. Only a missing file causes a search for the tail's replacement.
 func TestUnpackTailFails(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	c := mustOpenChain(t, appendEntries(t, memTarget(mem), "1-3@0"))
 	e, err := addTailTo(t, c, "ab")
 	nodetest.Must(t, err)

@@ -1,5 +1,5 @@
-// Package change decides the next step in changing the set of JournalNodes. It performs no I/O and keeps no state: package observe
-// collects the facts anew for each step.
+// Package change decides the next step in changing the set of JournalNodes. It changes nothing and keeps no state: [NextStep]
+// collects the facts again for each step, and [Advise] judges them without any I/O.
 //
 // QJM cannot reconfigure itself. Each NameNode reads its list of nodes when it starts, and a majority of the old list need not share a
 // node with a majority of the new one. The steps keep one of two invariants, so that any daemon may restart at any time:
@@ -14,8 +14,8 @@
 // The files, in reading order:
 //
 //   - change.go has the two lists, and refuses the changes that are not covered.
-//   - facts.go has what is known about the daemons.
-//   - guide.go has the entry point, Advise, and the order of the stages.
+//   - facts.go has what is known about the daemons, and observe.go collects it.
+//   - guide.go has Advise and the order of the stages.
 //   - checks.go, newnodes.go, oldnodes.go and namenodes.go have the stages.
 //   - advice.go has the result.
 package change

@@ -1,8 +1,3 @@
-// Package observe does the work of the command change-nodes. It collects the facts from which package change decides the next step,
-// and changes nothing.
-//
-// Its tests are in cmd/journalnode, sim-tests and compat-tests/maintenance.
-
 package change
 
 import (

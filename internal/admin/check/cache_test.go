@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 )
@@ -40,9 +40,9 @@ func TestEditsCacheWithTwoJournals(t *testing.T) {
 
 // TestJavaCacheLimitDependsOnRelease: a cache that is sized as a fraction of the heap exceeds 2 GiB only since Hadoop 3.5.
 func TestJavaCacheLimitDependsOnRelease(t *testing.T) {
-	keys := map[string]admin.Value{cacheSizeKeyPrefix + "fraction": {Text: "0.5f"}}
+	keys := map[string]javanode.Value{cacheSizeKeyPrefix + "fraction": {Text: "0.5f"}}
 	for release, want := range map[string]int64{"3.4.2": math.MaxInt32, "3.5.0": 4 << 30} {
-		r := runningNode{config: &javaConfig{release: release, keys: keys}, httpInfo: &admin.HTTPInfo{MaxHeap: 8 << 30}}
+		r := runningNode{config: &javaConfig{release: release, keys: keys}, httpInfo: &javanode.HTTPInfo{MaxHeap: 8 << 30}}
 		if got, known := r.cacheBytes(); got != want || !known {
 			t.Errorf("Hadoop %s: got %d, %t; want %d, true", release, got, known, want)
 		}

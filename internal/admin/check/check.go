@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
@@ -125,7 +125,7 @@ type checker struct {
 	conf     *hadoopconf.Configuration
 	settings *hadoopconf.JournalNode
 	fsys     vfs.FS
-	proc     admin.Proc
+	proc     javanode.Proc
 
 	// These fields are set once the node's credentials have been loaded.
 	tls           *ssl.NodeClient
@@ -165,7 +165,7 @@ func (c *checker) startSubject(s *subject, check func(*subject)) {
 // times out is reported as failed, and its goroutine is left running.
 func Run(ctx context.Context, o daemon.Options) []Finding { return runWithProc(ctx, o, "/proc") }
 
-func runWithProc(ctx context.Context, o daemon.Options, proc admin.Proc) []Finding {
+func runWithProc(ctx context.Context, o daemon.Options, proc javanode.Proc) []Finding {
 	c := &checker{Options: o, proc: proc}
 	networkCtx, cancel := context.WithTimeoutCause(ctx, networkTimeout, fmt.Errorf("no answer within %v", networkTimeout))
 	defer cancel()
@@ -271,8 +271,8 @@ func (c *checker) checkConfiguration(ctx context.Context, s *subject) {
 
 // checkAccess loads the node's ACLs and credentials, and then starts the checks that need the credentials.
 func (c *checker) checkAccess(ctx context.Context, s *subject) {
-	settings := *c.settings // copied because access.New adds the Kerberos realm
-	rules, err := security.NewRules(&settings, s.logger())
+	settings := *c.settings // copied because security.NewAccess adds the Kerberos realm
+	rules, err := security.NewAccess(&settings, s.logger())
 	if err != nil {
 		s.addf(Failed, "%v", err)
 		s.addf(Warning, "the Java JournalNode, addresses, tickets, certificates, "+
@@ -328,7 +328,7 @@ func checkLDAP(ctx context.Context, s *subject, conf hadoopconf.LDAP) {
 	s.okf("an LDAP user search succeeds")
 }
 
-func checkTickets(ctx context.Context, s *subject, rules *security.Rules, others *peers.Peers) {
+func checkTickets(ctx context.Context, s *subject, rules *security.Access, others *peers.Peers) {
 	if !rules.Login().Kerberos {
 		s.okf("Kerberos is disabled")
 		return

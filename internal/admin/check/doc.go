@@ -2,8 +2,7 @@
 // to run while the JournalNode that gojn is to replace is still serving.
 //
 // [Run] checks several subjects concurrently, such as the configuration, each edits directory and each peer. Every
-// [Finding] becomes one line of output. The gojn-switch script parses the lines about directories, so their form must
-// not change.
+// [Finding] becomes one line of output.
 //
 // The files are:
 //
@@ -16,6 +15,8 @@
 //   - javaconfig.go reconstructs the configuration of a running Java JournalNode.
 //   - java.go and cache.go compare that configuration with gojn's.
 //   - monitoring.go and logfiles.go find monitoring that would stop working after the switch to gojn.
+//   - votes.go is "check --votes", which gojn-switch runs before it starts the Java JournalNode.
+//   - bench.go and bench_verdict.go measure how long a disk takes to sync a batch, also for "journalnode bench".
 //
 // The whole command is tested in cmd/journalnode/check_test.go, and against Java JournalNodes in
 // compat-tests/commands/check_test.go.

@@ -17,7 +17,7 @@ func TestFileSystemCautions(t *testing.T) {
 		"vboxsf": "local disk", "fuse": "local disk", "vfat": "hard links", "exfat": "hard links", "ecryptfs": "use ext4 or XFS",
 		"ext4": "", "xfs": "", "btrfs": "", "zfs": "", "f2fs": "", "0x1234": "",
 	} {
-		mem := memfs.NewMem()
+		mem := memfs.New()
 		mem.SetInfo(vfs.FSInfo{Kind: kind})
 		nodetest.Must(t, mem.MkdirAll("/edits", 0o755))
 		log := nodetest.NewLog()

@@ -16,8 +16,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/base/osuser"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/krb5conf"
@@ -99,7 +99,7 @@ func (c *checker) reportNoJavaNode(s *subject, r *runningNode) {
 	}
 	for _, p := range r.nonPeerProcesses {
 		dir := ""
-		if conf := admin.ConfDir(p.ClassPath()); conf != "" {
+		if conf := javanode.ConfDir(p.ClassPath()); conf != "" {
 			dir = " and the site files in " + conf
 		}
 		s.addf(Warning, "the Java JournalNode with pid %d%s was not compared, "+
@@ -175,7 +175,7 @@ func (c *checker) compareDirs(s *subject, r *runningNode, releaseSettings *hadoo
 	for _, nameservice := range slices.Concat([]string{""}, theirs.Nameservices, c.settings.Nameservices) {
 		their, own := theirs.DirFor(nameservice), c.settings.DirFor(nameservice)
 		unused := nameservice == "" && theirs.EditsDirUnused()
-		if unused || admin.SameFile(their, own) {
+		if unused || javanode.SameFile(their, own) {
 			continue
 		}
 		mayBeInContainer := r.process == nil || r.process.InspectErr != nil
@@ -186,7 +186,7 @@ func (c *checker) compareDirs(s *subject, r *runningNode, releaseSettings *hadoo
 		if _, has := c.settings.EditsDirByNameservice[nameservice]; has || their != theirs.EditsDir {
 			remedy = fmt.Sprintf("set dfs.journalnode.edits.dir.%s to %s", nameservice, their)
 		}
-		if releaseSettings != nil && admin.SameFile(releaseSettings.DirFor(nameservice), their) {
+		if releaseSettings != nil && javanode.SameFile(releaseSettings.DirFor(nameservice), their) {
 			remedy = fmt.Sprintf("set %s=%s", keyRelease, r.config.release)
 		}
 		s.addf(Failed, "the Java JournalNode has its edits in %s, but gojn would look for them in %s: %s", their, own, remedy)
@@ -223,7 +223,7 @@ func (c *checker) compareOpenJournals(s *subject, r *runningNode) {
 	}
 	for _, root := range r.process.OpenJournals {
 		containsJournal := func(dir string) bool {
-			return admin.SameFile(filepath.Join(dir, filepath.Base(root)), root) || containsLinkTo(dir, root)
+			return javanode.SameFile(filepath.Join(dir, filepath.Base(root)), root) || containsLinkTo(dir, root)
 		}
 		dirs := append(c.settings.UsedDirs(), c.settings.EditsDir)
 		if !slices.ContainsFunc(dirs, containsJournal) {
@@ -237,7 +237,7 @@ func (c *checker) compareOpenJournals(s *subject, r *runningNode) {
 // containsLinkTo reports whether any entry of dir, whatever its name, resolves to the journal directory root.
 func containsLinkTo(dir, root string) bool {
 	entries, _ := os.ReadDir(dir) // the "directory" check reports this error
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return admin.SameFile(filepath.Join(dir, e.Name()), root) })
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return javanode.SameFile(filepath.Join(dir, e.Name()), root) })
 }
 
 // listenAddresses returns the addresses on which the Java JournalNode listens. If its process cannot be inspected, the
@@ -315,7 +315,7 @@ func (c *checker) lookupSiteKey(key string) (fallback string, obeyed bool) {
 // checkHadoopKeysInJVMOptions warns about -D options of the JVM that name a Hadoop key. The Java JournalNode ignores
 // such an option, but gojn would apply it when started by Hadoop's scripts.
 func (c *checker) checkHadoopKeysInJVMOptions(s *subject, r *runningNode) {
-	properties := admin.Properties(r.jvmOptions())
+	properties := javanode.Properties(r.jvmOptions())
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		fallback, obeyed := c.lookupSiteKey(key)
 		if obeyed && properties[key] != cmp.Or(r.config.keys[key].Text, fallback) {
@@ -364,7 +364,7 @@ func (c *checker) compareKeys(s *subject, site *javaConfig, skipAddresses bool) 
 			"unless that is intended, copy the values from that node's command line or /conf page",
 			strings.Join(differ, ", "))
 	}
-	if site.confDir != "" && !admin.SameFile(site.confDir, c.Conf.ConfDir) {
+	if site.confDir != "" && !javanode.SameFile(site.confDir, c.Conf.ConfDir) {
 		s.addf(Warning, "the Java JournalNode reads its site files, ACLs and TLS settings in %s, and gojn would not: "+
 			"set HADOOP_CONF_DIR to that directory", site.confDir)
 	}
@@ -373,7 +373,7 @@ func (c *checker) compareKeys(s *subject, site *javaConfig, skipAddresses bool) 
 // compareJVM compares the system properties and environment variables that affect both gojn and the Java JournalNode.
 // Agents and JMX are left to the "monitoring" check.
 func (c *checker) compareJVM(s *subject, r *runningNode) {
-	theirs := admin.Properties(r.jvmOptions()) // only explicit options, because a JVM sets user.timezone itself
+	theirs := javanode.Properties(r.jvmOptions()) // only explicit options, because a JVM sets user.timezone itself
 	for _, name := range []string{"java.security.krb5.realm", "java.security.krb5.kdc", "user.timezone", "hadoop.policy.file"} {
 		own, _, _ := c.conf.Trimmed(name) // the "configuration" check reports this error
 		if name == "hadoop.policy.file" {
@@ -396,7 +396,7 @@ func (c *checker) compareJVM(s *subject, r *runningNode) {
 	if !filepath.IsAbs(their) && r.process != nil {
 		their = filepath.Join(r.process.Dir, their)
 	}
-	if !admin.SameFile(their, own) {
+	if !javanode.SameFile(their, own) {
 		s.addf(Warning, "the Java JournalNode reads %s, and gojn would read %s: set KRB5_CONFIG=%s", their, own, their)
 	}
 }

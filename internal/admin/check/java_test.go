@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/daemon"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
@@ -24,13 +24,13 @@ var loopback = binary.NativeEndian.Uint32([]byte{127, 0, 0, 1})
 // A fakeMachine is a test fixture with site files, an edits directory and a fake /proc.
 type fakeMachine struct {
 	t           *testing.T
-	proc        admin.Proc
+	proc        javanode.Proc
 	conf, edits string
 	sockets     string
 }
 
 func newFakeMachine(t *testing.T) *fakeMachine {
-	m := &fakeMachine{t: t, proc: admin.Proc(t.TempDir()), edits: t.TempDir()}
+	m := &fakeMachine{t: t, proc: javanode.Proc(t.TempDir()), edits: t.TempDir()}
 	m.conf = m.writeSiteFiles(m.edits)
 	m.write("1/comm", "init\n")
 	m.write("self/net/tcp", "")

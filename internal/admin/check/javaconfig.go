@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
@@ -23,21 +23,21 @@ const keyRelease = "gojn.compat.release"
 type javaConfig struct {
 	release  string // Hadoop version, or "" if unknown
 	confDir  string // directory of the site files, or "" if unknown
-	keys     map[string]admin.Value
+	keys     map[string]javanode.Value
 	settings *hadoopconf.JournalNode // only the directories and addresses are meaningful
 }
 
-func configFromHTTP(p *admin.HTTPInfo) (*javaConfig, error) {
-	site := &javaConfig{release: p.Release, confDir: admin.ConfDir(p.ClassPath), keys: p.Conf}
+func configFromHTTP(p *javanode.HTTPInfo) (*javaConfig, error) {
+	site := &javaConfig{release: p.Release, confDir: javanode.ConfDir(p.ClassPath), keys: p.Conf}
 	return site.withSettings()
 }
 
 // configFromProcess reconstructs the configuration of p from its command line and site files. If the site files cannot
 // be located, it uses gojn's instead.
-func (c *checker) configFromProcess(p *admin.JavaProcess) (*javaConfig, error) {
+func (c *checker) configFromProcess(p *javanode.Process) (*javaConfig, error) {
 	site := &javaConfig{
-		release: admin.Release(slices.Concat(p.Jars, p.ClassPath())),
-		confDir: admin.ConfDir(p.ClassPath()),
+		release: javanode.Release(slices.Concat(p.Jars, p.ClassPath())),
+		confDir: javanode.ConfDir(p.ClassPath()),
 	}
 	// Unlike gojn, the Java JournalNode does not read Hadoop keys from JVM options or from the environment.
 	o, _, _ := hadoopconf.ParseGenericOptions(p.Arguments)
@@ -59,7 +59,7 @@ func (c *checker) configFromProcess(p *admin.JavaProcess) (*javaConfig, error) {
 		o.System["user.name"] = u.Username
 		o.System["user.home"] = u.HomeDir
 	}
-	maps.Copy(o.System, admin.Properties(p.Options))
+	maps.Copy(o.System, javanode.Properties(p.Options))
 	for i, file := range o.Files {
 		if !filepath.IsAbs(file) {
 			o.Files[i] = filepath.Join(p.Dir, file)
@@ -74,11 +74,11 @@ func (c *checker) configFromProcess(p *admin.JavaProcess) (*javaConfig, error) {
 	return site.withSettings()
 }
 
-func configValues(conf *hadoopconf.Configuration) map[string]admin.Value {
-	values := map[string]admin.Value{}
+func configValues(conf *hadoopconf.Configuration) map[string]javanode.Value {
+	values := map[string]javanode.Value{}
 	for _, p := range conf.Properties() {
 		text, _, err := conf.Trimmed(p.Key)
-		values[p.Key] = admin.Value{Text: text, Default: p.IsDefault(), Unknown: err != nil}
+		values[p.Key] = javanode.Value{Text: text, Default: p.IsDefault(), Unknown: err != nil}
 	}
 	return values
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/monitor/log4j"
@@ -97,7 +97,7 @@ func (c *checker) compareOutputs(s *subject, r *runningNode, o hadoopconf.Option
 	}
 	compare := func(what string, theirs, own []string, remedy string) {
 		for _, path := range theirs {
-			if !slices.ContainsFunc(own, func(other string) bool { return admin.SameFile(path, other) }) {
+			if !slices.ContainsFunc(own, func(other string) bool { return javanode.SameFile(path, other) }) {
 				s.addf(Warning, "the Java JournalNode writes %s to %s, and gojn would write to %s: %s",
 					what, path, cmp.Or(strings.Join(own, " and "), "no file"), remedy)
 			}

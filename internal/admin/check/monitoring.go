@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
 	"gojn/internal/monitor/jmxexporter"
@@ -79,7 +79,7 @@ func (c *checker) checkJavaProperties(s *subject, r *runningNode) (ports []int) 
 	o := c.Conf
 	m := c.settings.Monitoring
 	o.System = theirs
-	if r.config != nil && r.config.confDir != "" && !admin.SameFile(r.config.confDir, o.ConfDir) {
+	if r.config != nil && r.config.confDir != "" && !javanode.SameFile(r.config.confDir, o.ConfDir) {
 		o.ConfDir = r.config.confDir
 	}
 	if logger := theirs[keyRootLogger]; logger != "" {

@@ -70,7 +70,7 @@ func (c *checker) checkCertificates(ctx context.Context, s *subject, others *pee
 		return
 	}
 	server, errServer := ssl.NewNodeServer(c.settings.HTTPS, s.logger())
-	client, errClient := security.NewTLS(c.settings, s.logger())
+	client, errClient := security.NewClientTLS(c.settings, s.logger())
 	if err := errors.Join(errServer, errClient); err != nil {
 		s.addf(Failed, "%v", err)
 		return

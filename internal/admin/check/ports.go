@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -43,11 +43,11 @@ func overlapsAny(a netip.AddrPort, others []netip.AddrPort) bool {
 }
 
 // listenerAt returns the first listening socket that occupies the given address, if any.
-func (r *runningNode) listenerAt(a netip.AddrPort) (admin.Listener, bool) {
-	if i := slices.IndexFunc(r.listeners, func(l admin.Listener) bool { return overlap(l.Address, a) }); i >= 0 {
+func (r *runningNode) listenerAt(a netip.AddrPort) (javanode.Listener, bool) {
+	if i := slices.IndexFunc(r.listeners, func(l javanode.Listener) bool { return overlap(l.Address, a) }); i >= 0 {
 		return r.listeners[i], true
 	}
-	return admin.Listener{}, false
+	return javanode.Listener{}, false
 }
 
 // checkPort records a finding with verdict v if the current user may not listen on the address, or if the port would

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/admin/javanode"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
 	"gojn/jnserver/peers"
@@ -31,8 +31,8 @@ const httpTimeout = 4 * time.Second
 type runningNode struct {
 	isGojn bool // the node already runs gojn
 	// These fields describe a Java JournalNode as seen in /proc and over HTTP. Either pointer may be nil.
-	process  *admin.JavaProcess
-	httpInfo *admin.HTTPInfo
+	process  *javanode.Process
+	httpInfo *javanode.HTTPInfo
 	httpErr  error // error from reading the HTTP endpoints
 	// httpAddr is the listen address at which the HTTP endpoints were read.
 	httpAddr netip.AddrPort
@@ -44,9 +44,9 @@ type runningNode struct {
 	// none.
 	inUseEvidence string
 	// nonPeerProcesses lists the Java JournalNodes on this machine that were not identified as peers.
-	nonPeerProcesses []*admin.JavaProcess
-	listeners        []admin.Listener // all listening TCP sockets
-	searchErr        error            // set if the sockets could not be listed or the search timed out
+	nonPeerProcesses []*javanode.Process
+	listeners        []javanode.Listener // all listening TCP sockets
+	searchErr        error               // set if the sockets could not be listed or the search timed out
 }
 
 func (r *runningNode) isJava() bool { return r.process != nil || r.httpInfo != nil }
@@ -65,7 +65,7 @@ func (r *runningNode) properties() map[string]string {
 	if r.httpInfo != nil {
 		return r.httpInfo.Properties
 	}
-	return admin.Properties(r.process.Options)
+	return javanode.Properties(r.process.Options)
 }
 
 // These bits record what a process has in common with the checked configuration. Their sum is a score in which each bit
@@ -115,7 +115,7 @@ func (c *checker) searchRunningNode(ctx context.Context, others *peers.Peers) *r
 	all := c.proc.Processes(r.listeners)
 	peerAddrs := c.peerAddresses(ctx, others)
 	bestScore := matchSiteFiles
-	var sameSiteFiles []*admin.JavaProcess // processes that match only by their site files
+	var sameSiteFiles []*javanode.Process // processes that match only by their site files
 	for _, p := range all {
 		score, addresses := c.matchScore(ctx, p, own, holders[p.PID])
 		if score > bestScore {
@@ -156,7 +156,7 @@ func (c *checker) searchRunningNode(ctx context.Context, others *peers.Peers) *r
 // address first. It also returns the addresses on which p listens. If p matches only by its site files and its sockets
 // cannot be inspected, p's configured RPC address is returned instead.
 func (c *checker) matchScore(
-	ctx context.Context, p *admin.JavaProcess, own []netip.AddrPort, holdsLock bool,
+	ctx context.Context, p *javanode.Process, own []netip.AddrPort, holdsLock bool,
 ) (score int, addresses []netip.AddrPort) {
 	site, _ := c.configFromProcess(p) // on error, match by ports and locks alone
 	known := site != nil && site.confDir != ""
@@ -171,7 +171,7 @@ func (c *checker) matchScore(
 	if slices.ContainsFunc(own[1:], func(a netip.AddrPort) bool { return overlapsAny(a, p.ListenAddrs) }) {
 		score |= matchHTTPPort
 	}
-	if known && c.Conf.ConfDir != "" && admin.SameFile(site.confDir, c.Conf.ConfDir) {
+	if known && c.Conf.ConfDir != "" && javanode.SameFile(site.confDir, c.Conf.ConfDir) {
 		score |= matchSiteFiles
 	}
 	if score == matchSiteFiles && p.InspectErr != nil {
@@ -183,9 +183,9 @@ func (c *checker) matchScore(
 // findUninspectableProcess looks for the node among the processes whose sockets cannot be inspected. It matches the PID
 // reported by /jmx or, if /jmx was not read, the user who owns the RPC socket. It returns nil unless exactly one
 // process matches.
-func (r *runningNode) findUninspectableProcess(all []*admin.JavaProcess, rpc netip.AddrPort) *admin.JavaProcess {
+func (r *runningNode) findUninspectableProcess(all []*javanode.Process, rpc netip.AddrPort) *javanode.Process {
 	l, taken := r.listenerAt(rpc)
-	all = slices.DeleteFunc(slices.Clone(all), func(p *admin.JavaProcess) bool {
+	all = slices.DeleteFunc(slices.Clone(all), func(p *javanode.Process) bool {
 		if p.InspectErr == nil {
 			return true
 		}
@@ -256,7 +256,7 @@ func (c *checker) queryHTTP(ctx context.Context, r *runningNode, name string, at
 		r.isGojn = true
 		return
 	}
-	r.httpInfo, r.httpErr = admin.ReadHTTPInfo(ctx, client)
+	r.httpInfo, r.httpErr = javanode.ReadHTTPInfo(ctx, client)
 	// If the sockets of the process cannot be inspected, the port may belong to another node on this machine.
 	if r.httpInfo != nil && p != nil && p.InspectErr != nil && r.httpInfo.PID != p.PID {
 		r.httpInfo = nil
@@ -286,5 +286,5 @@ func lockHolder(root string) (pid int, locked bool) {
 }
 
 func containsDir(dirs []string, dir string) bool {
-	return slices.ContainsFunc(dirs, func(d string) bool { return admin.SameFile(d, dir) })
+	return slices.ContainsFunc(dirs, func(d string) bool { return javanode.SameFile(d, dir) })
 }

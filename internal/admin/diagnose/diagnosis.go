@@ -7,8 +7,8 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
+	"gojn/jnserver/health"
 	"gojn/jnserver/quorum"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -157,7 +157,7 @@ func (d Diagnosis) writerIsGone() bool {
 
 // mostReport reports whether match returns true for more than half of the nodes that have reported the journal in
 // /health.
-func (d Diagnosis) mostReport(match func(*servlet.JournalHealth) bool) bool {
+func (d Diagnosis) mostReport(match func(*health.Journal) bool) bool {
 	reporting := d.Count(func(n Node) bool { return n.Health != nil })
 	matching := d.Count(func(n Node) bool { return n.Health != nil && match(n.Health) })
 	return 2*matching > reporting

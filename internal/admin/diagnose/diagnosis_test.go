@@ -7,7 +7,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
-	"gojn/servlet"
+	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/storage"
 )
 
@@ -27,9 +28,9 @@ func TestJudge(t *testing.T) {
 		{func(n *admin.Node) { n.Writer, n.Last = 1, 99 }, 2, "an earlier NameNode"},
 		{func(n *admin.Node) { n.Promised = 3 }, 2, "refuses the NameNode of epoch 2"},
 		{func(n *admin.Node) { n.Error = "/jmx hangs" }, 2, "/jmx hangs"},
-		{func(n *admin.Node) { n.Writing, n.Health = admin.WritingNo, &servlet.JournalHealth{VoteError: "wiped"} }, 2, "wiped"},
-		{func(n *admin.Node) { n.Health = &servlet.JournalHealth{SpaceError: "no space is kept"} }, 3, "no space is kept"},
-		{func(n *admin.Node) { n.Health = &servlet.JournalHealth{SpaceError: "the disk is full"} }, 2, "the disk is full"},
+		{func(n *admin.Node) { n.Writing, n.Health = admin.WritingNo, admintest.HealthWith(fault.Wiped, "wiped") }, 2, "wiped"},
+		{func(n *admin.Node) { n.Health = admintest.HealthWith(fault.NoReserve, "no space is kept") }, 3, "no space is kept"},
+		{func(n *admin.Node) { n.Health = admintest.HealthWith(fault.DiskFull, "the disk is full") }, 2, "the disk is full"},
 		{func(n *admin.Node) { n.Segments = nil }, 3, "lacks txids 1-10"},
 	} {
 		q := admintest.Working(3)
@@ -90,7 +91,7 @@ func TestRecentDiscardIsMentioned(t *testing.T) {
 		mentioned bool
 	}{{14, 6, true}, {14, 7, false}, {15, 8, true}} {
 		v := admintest.Snapshot(admintest.Working(3), admintest.Working(3))
-		v.Now.Nodes[0].Health = &servlet.JournalHealth{
+		v.Now.Nodes[0].Health = &health.Journal{
 			Discarded: []storage.Discarded{{Range: storage.Range{First: 11, Last: c.last}, Written: v.At.AddDate(0, 0, -c.days)}},
 		}
 		if notes := fmt.Sprint(Journal(v).Notes); strings.Contains(notes, "a rollback has discarded txids 11-") != c.mentioned {

@@ -8,8 +8,8 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
+	"gojn/jnserver/health"
 	"gojn/jnserver/quorum"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -209,7 +209,7 @@ func (d Diagnosis) HasOnlyCorruptCopies() bool {
 }
 
 func isCorruptOn(n admin.Node, segment storage.Range) bool {
-	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(s servlet.DamagedSegment) bool {
+	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(s health.DamagedSegment) bool {
 		return s.Name == storage.FinalizedName(segment.First, segment.Last)
 	})
 }
@@ -276,21 +276,21 @@ func logStart(q admin.Quorum) storage.TxID {
 
 // requestForPurged returns a request for purged edits, provided that most nodes with a /health response report such a
 // request from the same client.
-func (d Diagnosis) requestForPurged() (servlet.PurgedRequest, bool) {
+func (d Diagnosis) requestForPurged() (health.PurgedRequest, bool) {
 	for _, n := range d.Polls.Now.Nodes {
 		if n.Health == nil {
 			continue
 		}
 		for _, request := range n.Health.AskedForPurged {
-			reportsClient := func(h *servlet.JournalHealth) bool {
-				return slices.ContainsFunc(h.AskedForPurged, func(r servlet.PurgedRequest) bool { return r.Client == request.Client })
+			reportsClient := func(h *health.Journal) bool {
+				return slices.ContainsFunc(h.AskedForPurged, func(r health.PurgedRequest) bool { return r.Client == request.Client })
 			}
 			if storage.TxID(request.From) < logStart(d.Polls.Now) && d.mostReport(reportsClient) {
 				return request, true
 			}
 		}
 	}
-	return servlet.PurgedRequest{}, false
+	return health.PurgedRequest{}, false
 }
 
 func (d Diagnosis) describePurged(n admin.NameNode, name string, needed storage.Range) []Finding {

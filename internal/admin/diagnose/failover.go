@@ -32,7 +32,7 @@ func findDeadActive(d Diagnosis) []Finding {
 	}
 	silence, _ := d.sinceLastCall()
 	for _, standby := range d.NameNodes {
-		if isStalled(standby) && !standby.SafeMode && standby.Tailer.AsksForRolls && silence > standby.Tailer.Limit {
+		if isStalled(standby) && !standby.SafeMode && standby.Tailer.AsksForRolls && silence > stallLimit(standby.Tailer) {
 			return Finding{}.describe("the active NameNode seems dead, and no standby has taken over: %s cannot be reached, and nothing "+
 				"has been written for %v although NameNode %s is configured to trigger edit log rolls",
 				joinNames(names), silence.Round(time.Second), standby.Name())
@@ -65,10 +65,10 @@ func findStandbyCannotRead(d Diagnosis) []Finding {
 	var findings []Finding
 	for _, n := range d.StuckStandbys() {
 		t := n.Tailer
-		mayBeSaving := n.LastTxID != n.CheckpointTxID || t.SinceCheckpoint <= t.Limit || t.SavesLegacyImage
+		mayBeSaving := n.LastTxID != n.CheckpointTxID || t.SinceCheckpoint <= stallLimit(t) || t.SavesLegacyImage
 		// The open segment must follow an unread one. Its age is then the least time for which that one has been readable.
 		hasOldSegment := func(node Node) bool {
-			return node.Health != nil && node.Segment > n.LastTxID+1 && node.Since(node.Health.WritingSince) > t.Limit
+			return node.Health != nil && node.Segment > n.LastTxID+1 && node.Since(node.Health.WritingSince) > stallLimit(t)
 		}
 		hadTime := slices.ContainsFunc(d.Nodes, hasOldSegment) || (t.AsksForRolls && d.unreadSegments(n) >= manyUnreadSegments)
 		if hadTime && !mayBeSaving {
@@ -87,8 +87,17 @@ func (d Diagnosis) StuckStandbys() []admin.NameNode {
 	})
 }
 
+// isStalled reports whether a standby has applied nothing for longer than its settings explain. That alone is no fault: it
+// may be saving a checkpoint, or have nothing to read.
 func isStalled(n admin.NameNode) bool {
-	return n.State == admin.NameNodeStandby && n.HasReported() && n.Tailer.IsStalled()
+	return n.State == admin.NameNodeStandby && n.HasReported() && n.Tailer.SinceLoad > stallLimit(n.Tailer)
+}
+
+// stallLimit returns how long a healthy standby may go without applying an edit.
+func stallLimit(t admin.Tailer) time.Duration {
+	// The margin allows for the time that a roll and a read take, and for the ten seconds for which Hadoop caches metrics.
+	const margin = 20 * time.Second
+	return 2*t.Period + margin
 }
 
 func (d Diagnosis) unreadSegments(n admin.NameNode) int {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/jnserver/health"
 	"gojn/jnserver/quorum"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -165,7 +165,7 @@ func (d Diagnosis) CompareRecency(a, b admin.NameNode) int {
 }
 
 func (d Diagnosis) wroteLast(n admin.NameNode) bool {
-	return d.mostReport(func(h *servlet.JournalHealth) bool { return h.LastCall != nil && n.IsAt(h.LastCall.Client) })
+	return d.mostReport(func(h *health.Journal) bool { return h.LastCall != nil && n.IsAt(h.LastCall.Client) })
 }
 
 // findSegmentClosed finds an active NameNode that has lost its majority because nodes have closed its segment, after a

@@ -7,7 +7,6 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/fault"
 	"gojn/jnserver/quorum"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -152,7 +151,7 @@ func (d Diagnosis) willDownloadGaps(n Node) bool {
 		return false
 	}
 	precedesOpen := n.Gaps[len(n.Gaps)-1].Last == n.Segment-1
-	return servlet.RoundIsPending(n.Health.Sync.LastRound, n.Health.WritingSince, precedesOpen)
+	return n.Health.RoundIsPending(precedesOpen)
 }
 
 // LacksJournal reports whether the node responds, and has no formatted directory for the journal.

@@ -9,7 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"gojn/internal/admin"
-	"gojn/servlet"
+	"gojn/jnserver/health"
 	"gojn/storage"
 )
 
@@ -17,11 +17,11 @@ import (
 // LastCall when they restart.
 type History struct {
 	// OldestTxID is the first txid of the finalized segments, or 0 if there are none.
-	OldestTxID storage.TxID        `json:"oldestTxId"`
-	LastPurge  time.Time           `json:"lastPurge,omitzero"`
-	LastCall   *servlet.WriterCall `json:"lastCall,omitempty"`
+	OldestTxID storage.TxID       `json:"oldestTxId"`
+	LastPurge  time.Time          `json:"lastPurge,omitzero"`
+	LastCall   *health.WriterCall `json:"lastCall,omitempty"`
 	// Replaced describes a format, for as long as a node keeps its backup copy of the journal from before that format.
-	Replaced *servlet.Format `json:"replaced,omitempty"`
+	Replaced *health.Format `json:"replaced,omitempty"`
 }
 
 func latestHistory(q admin.Quorum) History {
@@ -124,7 +124,7 @@ func (d Diagnosis) checkpointNote(now time.Time) string {
 	if !d.LastPurge.IsZero() {
 		parts = append(parts, "last purge "+ago(d.LastPurge, now))
 	}
-	if d.mostReport(func(h *servlet.JournalHealth) bool { return h.PurgeOverdue }) {
+	if d.mostReport(func(h *health.Journal) bool { return h.PurgeOverdue }) {
 		parts = append(parts, "NOTHING HAS BEEN PURGED FOR DAYS: is the standby creating checkpoints?")
 	}
 	return strings.Join(parts, "; ")

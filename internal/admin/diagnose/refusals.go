@@ -4,11 +4,11 @@ import (
 	"regexp"
 	"time"
 
-	"gojn/servlet"
+	"gojn/jnserver/health"
 )
 
-// These expressions match the start of the error with which a node refuses to start a segment. Released versions of
-// gojn send these texts, so they must not change.
+// These expressions match the start of the error with which a node refuses to start a segment. The commands of 1.5
+// match them too, so the texts must not change.
 var (
 	gapRefusal       = regexp.MustCompile(`Can't start a log segment at txid \d+: the log ends at txid \d+, and the NameNode has applied [^.]*`)
 	overwriteRefusal = regexp.MustCompile(`Can't start a log segment at txid \d+: [^.]*\. The NameNode lacks edits`)
@@ -38,8 +38,8 @@ func (d Diagnosis) findRefusal(reason *regexp.Regexp, minCount int64) []Finding 
 }
 
 // lastRefusedStart returns the node's latest refusal to start a segment, unless the node has accepted a writer's call since.
-func (n Node) lastRefusedStart() servlet.Refusal {
-	var last servlet.Refusal
+func (n Node) lastRefusedStart() health.Refusal {
+	var last health.Refusal
 	if n.Health == nil {
 		return last
 	}

@@ -7,8 +7,6 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
 	"gojn/internal/fault"
-	"gojn/servlet"
-	"gojn/storage"
 )
 
 // TestSafeToRestart: a node is safe to restart if the writer keeps a majority without it. If no node is named, every node must be in the
@@ -46,26 +44,23 @@ func TestSafeToRestart(t *testing.T) {
 // TestSafeToRestartChecksOtherNodes: an up-to-date node does not count toward the majority if it will fail at the next edit or roll. A
 // refusal explains what the restart would cause.
 func TestSafeToRestartChecksOtherNodes(t *testing.T) {
-	open := []servlet.DamagedSegment{{Name: storage.InProgressName(11), Reason: "removed"}}
-	old := []servlet.DamagedSegment{{Name: storage.FinalizedName(1, 5)}, {Name: storage.InProgressName(6)}}
 	for _, c := range []struct {
-		health servlet.JournalHealth
-		safe   bool
+		kind      fault.Kind
+		out, safe bool
 	}{
-		{servlet.JournalHealth{SpaceError: "full"}, false}, {servlet.JournalHealth{DiskError: "hangs"}, false},
-		{servlet.JournalHealth{WriterError: "other cluster"}, false}, {servlet.JournalHealth{DamagedSegments: open}, false},
-		{servlet.JournalHealth{DamagedSegments: old}, true},
+		{kind: fault.DiskFull, out: true}, {kind: fault.DiskFails, out: true},
+		{kind: fault.RefusedWriter}, {kind: fault.OpenDamaged}, {kind: fault.Damaged, safe: true},
 	} {
 		q := admintest.Working(3)
-		q.Nodes[2].Health = &c.health
+		q.Nodes[2].Health = admintest.HealthWith(c.kind, "why")
 		s := diagnose(q, q)
 		list, _ := SafeToRestart([]Diagnosis{s}, "jn1")
 		const would = "the active NameNode would abort at its next edit or roll: it could use only 1 of 3 nodes, and needs 2; jn3:8485: "
-		if list[0].Safe != c.safe || (s.InQuorum() == 2) != (c.health.SpaceError+c.health.DiskError != "") || !c.safe && !strings.HasPrefix(list[0].Reason, would) {
-			t.Errorf("%+v: %+v", c.health, list)
+		if list[0].Safe != c.safe || (s.InQuorum() == 2) != c.out || !c.safe && !strings.HasPrefix(list[0].Reason, would) {
+			t.Errorf("%s: %+v", c.kind, list)
 		}
 		if q.Nodes[1].Writing = admin.WritingNo; (diagnose(q, q).CheckRoll() == nil) != c.safe {
-			t.Errorf("%+v: a roll: %v", c.health, diagnose(q, q).CheckRoll())
+			t.Errorf("%s: a roll: %v", c.kind, diagnose(q, q).CheckRoll())
 		}
 	}
 	q := admintest.Working(3)

@@ -24,22 +24,29 @@ import (
 // journal's directory, or its current/ subdirectory. If wanted is not empty, only the journals with those IDs are
 // returned. NameNode and DataNode directories are skipped.
 func Roots(dir string, wanted []string) ([]string, error) {
-	return rootsWith(dir, wanted, "current", "previous", "previous.tmp", "removed.tmp")
+	return rootsWith(dir, wanted, journalMarkers...)
 }
 
 // AllRoots is like Roots, but also returns unformatted directories that a node has used.
 func AllRoots(dir string, wanted []string) ([]string, error) {
-	return rootsWith(dir, wanted, "current", "previous", "previous.tmp", "removed.tmp", "in_use.lock", "gojn.reserve")
+	return rootsWith(dir, wanted, append([]string{"in_use.lock", "gojn.reserve"}, journalMarkers...)...)
+}
+
+// journalMarkers are the names of which a formatted journal's directory contains at least one.
+var journalMarkers = []string{"current", "previous", "previous.tmp", "removed.tmp"}
+
+// MayBeJournal reports whether root is a journal's directory, or cannot be read and so might be one.
+func MayBeJournal(root string) bool { return mayBeJournal(root, journalMarkers) }
+
+func mayBeJournal(root string, markers []string) bool {
+	hasMarker := slices.ContainsFunc(markers, func(name string) bool {
+		_, err := os.Lstat(filepath.Join(root, name))
+		return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR)
+	})
+	return hasMarker && filepath.Base(root) != "lost+found" && storage.CheckNodeType(vfs.OS(), root) == nil
 }
 
 func rootsWith(dir string, wanted []string, markers ...string) ([]string, error) {
-	mayBeJournal := func(root string) bool {
-		hasMarker := slices.ContainsFunc(markers, func(name string) bool {
-			_, err := os.Lstat(filepath.Join(root, name))
-			return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR)
-		})
-		return hasMarker && storage.CheckNodeType(vfs.OS(), root) == nil
-	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, err
@@ -53,10 +60,10 @@ func rootsWith(dir string, wanted []string, markers ...string) ([]string, error)
 		roots[0] = filepath.Dir(dir)
 	}
 	nodeTypeErr := storage.CheckNodeType(vfs.OS(), roots[0])
-	if !mayBeJournal(roots[0]) {
+	if !mayBeJournal(roots[0], markers) {
 		roots = nil
 		for _, e := range entries {
-			if root := filepath.Join(dir, e.Name()); e.Name() != "lost+found" && mayBeJournal(root) {
+			if root := filepath.Join(dir, e.Name()); mayBeJournal(root, markers) {
 				roots = append(roots, root)
 			}
 		}

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -101,11 +100,9 @@ func (c *nodeCheck) expectsSelfRepair(q admin.Quorum, r Report) bool {
 
 // repairFailed reports whether a gojn node has tried and failed to repair a finalized segment.
 func repairFailed(n admin.Node, txids storage.Range) bool {
-	const legacyMarker = "; not repaired: " // releases up to 1.0.0 do not send RepairFailed
-	return slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
+	return slices.ContainsFunc(n.Health.DamagedSegments, func(d health.DamagedSegment) bool {
 		s, ok := storage.ParseSegmentName(d.Name)
-		failed := d.RepairFailed || strings.Contains(d.Reason, legacyMarker)
-		return ok && s.First == txids.First && s.Last == txids.Last && failed
+		return ok && s.First == txids.First && s.Last == txids.Last && d.RepairFailed
 	})
 }
 

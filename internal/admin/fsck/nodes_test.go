@@ -19,7 +19,6 @@ func TestExpectsSelfRepair(t *testing.T) {
 	}{
 		{"no repair was tried", damaged, `"reason": "a wrong bit"`, true},
 		{"the repair has failed", damaged, `"reason": "a wrong bit", "repairFailed": true`, false},
-		{"the repair has failed on 1.0.0", damaged, `"reason": "a wrong bit; not repaired: no copy"`, false},
 		{"the repair of another segment has failed", other, `"reason": "a wrong bit", "repairFailed": true`, true},
 	} {
 		n := admin.Node{Address: "a"}

@@ -179,7 +179,7 @@ func runPlans(t *testing.T, withRPC bool, cases map[string]planCase) {
 	defer w.web.Close()
 	conf := nodetest.ConfDir(t, map[string]string{"dfs.namenode.shared.edits.dir": "qjournal://" + nodetest.FreePort(t) + "/ns1"})
 	var err error
-	w.cluster, err = admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: conf}, Timeout: nodetest.Timeout, FS: memfs.NewMem()})
+	w.cluster, err = admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: conf}, Timeout: nodetest.Timeout, FS: memfs.New()})
 	nodetest.Must(t, err)
 	nodetest.Must(t, w.cluster.FS.MkdirAll(os.TempDir(), 0o755))
 	for name, c := range cases {

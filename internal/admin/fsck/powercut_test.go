@@ -29,7 +29,7 @@ const memRoot = "/edits/ns1"
 
 // newMemJournal is like newJournal, but uses an in-memory file system that can simulate power failures.
 func newMemJournal(t *testing.T, changes map[string]string) *memfs.Mem {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	nodetest.Must(t, mem.MkdirAll(memRoot+"/current/paxos", 0o755))
 	for name, content := range journalWith(changes) {
 		_, err := smallfile.Replace(mem, memRoot+"/current/"+name, []byte(content))

@@ -186,10 +186,7 @@ func (a adviser) forNoVote(n diagnose.Node) Advice {
 func (a adviser) forWipedMajority() Advice {
 	best := slices.MaxFunc(a.nodesWithWorstFault(fault.Wiped), byLastTxID)
 	// A wiped node that still has an in-progress segment has lost only its epochs, so a repair can restore its vote.
-	// Older gojn releases, which send no list of faults, also report a node as wiped if a repair has revoked its vote.
-	isEarly := len(best.Health.Faults) == 0
-	someRepaired := a.Count(func(n diagnose.Node) bool { return !n.Votes && n.Segment > 0 }) > 0
-	if best.Segment > 0 || (isEarly && someRepaired) {
+	if best.Segment > 0 {
 		return a.finishRepair(best)
 	}
 	question := fmt.Sprintf("No NameNode can become active until %s is allowed to vote (take part in failovers). "+

@@ -11,7 +11,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
-	"gojn/servlet"
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -47,14 +47,14 @@ func TestRoller(t *testing.T) {
 	}{
 		"restarted":          {func([]admin.Node) {}, true},
 		"behind":             {func(n []admin.Node) { n[0].Writing = admin.WritingYes; n[0].Last-- }, true},
-		"without a vote":     {func(n []admin.Node) { n[0].Votes, n[0].Health = false, &servlet.JournalHealth{VoteError: "new"} }, true},
+		"without a vote":     {func(n []admin.Node) { n[0].Votes, n[0].Health = false, admintest.HealthWith(fault.Wiped, "new") }, true},
 		"missed an election": {func(n []admin.Node) { n[0].Promised, n[0].Writer = 0, 0 }, true},
 		"all are in":         {func(n []admin.Node) { n[0].Writing = admin.WritingYes }, false},
 		"down": {func(n []admin.Node) {
 			n[0] = admin.Node{Address: n[0].Address, Error: "refused", Writing: admin.WritingUnknown}
 		}, false},
 		"not formatted":  {func(n []admin.Node) { n[0].Formatted = false }, false},
-		"its disk hangs": {func(n []admin.Node) { n[0].Health = &servlet.JournalHealth{DiskError: "hangs"} }, false},
+		"its disk hangs": {func(n []admin.Node) { n[0].Health = admintest.HealthWith(fault.DiskFails, "hangs") }, false},
 		"promised more":  {func(n []admin.Node) { n[0].Promised += 1000 }, false},
 		"two restarted":  {func(n []admin.Node) { n[1].Writing = admin.WritingNo }, false},
 		"another is down": {func(n []admin.Node) {

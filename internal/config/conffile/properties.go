@@ -1,6 +1,3 @@
-// Package properties reads the properties files in a Hadoop configuration directory, namely log4j.properties and
-// hadoop-metrics2.properties.
-
 package conffile
 
 import (

@@ -1,5 +1,3 @@
-// Package sitexml parses Hadoop's XML configuration files. It follows the rules of Hadoop 3
-// (org.apache.hadoop.conf.Configuration.Parser), even for clusters that run Hadoop 2.7.
 package conffile
 
 import (
@@ -14,6 +12,9 @@ import (
 	"strings"
 )
 
+// Site files are parsed by the rules of Hadoop 3 (org.apache.hadoop.conf.Configuration.Parser), even for clusters that run
+// Hadoop 2.7.
+
 // A Property represents a <property> element.
 type Property struct {
 	Name     string
@@ -24,23 +25,23 @@ type Property struct {
 	Origin   string   // file:line
 }
 
-// A Reader reads XML configuration files. ReadFile and Warn must not be nil.
-type Reader struct {
+// A SiteReader reads XML configuration files. ReadFile and Warn must not be nil.
+type SiteReader struct {
 	// Dir is the optional configuration directory, which is searched first for included files.
 	Dir      string
 	ReadFile func(path string) ([]byte, error)
 	Warn     func(text string)
 }
 
-// An Error describes a failure to read or parse a file.
-type Error struct {
+// An SiteError describes a failure to read or parse a file.
+type SiteError struct {
 	File string
 	Line int // 1-based; 0 if the error concerns the whole file
 	Err  error
 }
 
-// Error formats the file name, line number, reason, and remedy as a single line.
-func (e *Error) Error() string {
+// SiteError formats the file name, line number, reason, and remedy as a single line.
+func (e *SiteError) Error() string {
 	where := e.File
 	if e.Line > 0 {
 		where = fmt.Sprintf("%s, line %d", e.File, e.Line)
@@ -54,23 +55,23 @@ func (e *Error) Error() string {
 }
 
 // Unwrap returns the underlying error.
-func (e *Error) Unwrap() error { return e.Err }
+func (e *SiteError) Unwrap() error { return e.Err }
 
 // Read returns the properties of the file at path and of the files that it includes, in document order. Any error is an
 // *Error.
-func (r Reader) Read(path string) ([]Property, error) {
+func (r SiteReader) Read(path string) ([]Property, error) {
 	raw, err := r.ReadFile(path)
 	if err != nil {
-		return nil, &Error{File: path, Err: err}
+		return nil, &SiteError{File: path, Err: err}
 	}
-	p := &parser{Reader: r, path: path, used: &usage{bytes: len(raw)}}
+	p := &parser{SiteReader: r, path: path, used: &usage{bytes: len(raw)}}
 	err = p.parse(raw)
 	return p.properties, err
 }
 
 // A parser parses one XML file and the entities that the file refers to.
 type parser struct {
-	Reader
+	SiteReader
 	path        string
 	currentFile string // file being read, which is either path or the file of an external entity
 	used        *usage
@@ -151,7 +152,7 @@ func (p *parser) read(s source) error {
 }
 
 func (p *parser) errorAt(line int, err error) error {
-	if _, hasPosition := errors.AsType[*Error](err); hasPosition { // the error already has a position, possibly in an included file
+	if _, hasPosition := errors.AsType[*SiteError](err); hasPosition { // the error already has a position, possibly in an included file
 		return err
 	}
 	if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
@@ -161,7 +162,7 @@ func (p *parser) errorAt(line int, err error) error {
 			err = fmt.Errorf("%w; the entity may be declared in %w", err, p.dtdErr)
 		}
 	}
-	return &Error{File: p.currentFile, Line: line, Err: err}
+	return &SiteError{File: p.currentFile, Line: line, Err: err}
 }
 
 var errTextOutsideRoot = errors.New("not well-formed XML: text outside the root element")

@@ -33,8 +33,8 @@ func TestMalformedFiles(t *testing.T) {
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := conffile.Reader{ReadFile: os.ReadFile, Warn: func(string) {}}.Read(path)
-		var bad *conffile.Error
+		_, err := conffile.SiteReader{ReadFile: os.ReadFile, Warn: func(string) {}}.Read(path)
+		var bad *conffile.SiteError
 		if !errors.As(err, &bad) || bad.File != path || bad.Line != c.line || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want line %d and %q", name, err, c.line, c.want)
 		}

@@ -21,7 +21,7 @@
 //   - editsdir.go, otherdirs.go: the edits directories
 //   - sync.go, scrub.go: the edits cache, JournalNode sync, and the scan for corruption
 //   - rpc.go, http.go, https.go: the ports
-//   - sslfile.go, secrets.go: keystores and passwords
+//   - sslfile.go, secrets.go, credentialproviders.go, redact.go: keystores and passwords
 //   - kerberos.go, protection.go: Kerberos and the SASL protection level
 //   - webaccess.go, webfilters.go: HTTP authentication with and without Kerberos
 //   - authorization.go, groups.go, ldap.go: ACLs and group mapping

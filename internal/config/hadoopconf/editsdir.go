@@ -1,6 +1,7 @@
 package hadoopconf
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -89,6 +90,19 @@ func (j *JournalNode) UsedDirs() []string {
 	}
 	slices.Sort(dirs)
 	return slices.Compact(dirs)
+}
+
+// ReadEditsDirs returns the edits directories that c names or that a node would use. It reads no other settings, so it also
+// works if a node would reject one of them.
+func ReadEditsDirs(c *Configuration) ([]string, error) {
+	r := &reader{Configuration: c}
+	j := &JournalNode{EditsDir: editsDir.read(r), EditsDirByNameservice: r.editsDirs(), Nameservices: r.nameservices()}
+	dirs := j.UsedDirs()
+	if dir := filepath.Clean(j.EditsDir); dir != DefaultEditsDir() && !slices.Contains(dirs, dir) {
+		dirs = append(dirs, dir)
+	}
+	r.redact()
+	return dirs, errors.Join(r.errs...)
 }
 
 // DirFor returns the directory that contains a nameservice's journals, like JournalNode.getLogDir. The nameservice may

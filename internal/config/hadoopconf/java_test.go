@@ -69,7 +69,7 @@ func dump(t *testing.T, release compat.Release) []string {
 	o.System = map[string]string{"user.name": "hdfs"}
 	c, err := hadoopconf.Load(o)
 	if err != nil {
-		var load *conffile.Error
+		var load *conffile.SiteError
 		if !errors.As(err, &load) || load.File == "" {
 			t.Errorf("error without a file: %v", err)
 		}

@@ -63,7 +63,7 @@ type Setting struct {
 }
 
 // ReadJournalNode parses and validates the settings of a JournalNode. The warnings include those from Load. The error
-// joins a *KeyError for each value that prevents startup and a *sitexml.Error for each file that does, such as a
+// joins a *KeyError for each value that prevents startup and a *conffile.SiteError for each file that does, such as a
 // malformed ssl-server.xml. Sensitive values are redacted from the warnings and the KeyErrors, as in /conf.
 func ReadJournalNode(c *Configuration) (*JournalNode, []Warning, error) {
 	r := &reader{Configuration: c, warnings: c.Warnings()}

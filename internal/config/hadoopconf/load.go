@@ -52,7 +52,7 @@ type Options struct {
 }
 
 // Load reads the configuration files in the same order as Hadoop's Configuration and HdfsConfiguration. Any error is or
-// wraps a *sitexml.Error or a *KeyError.
+// wraps a *conffile.SiteError or a *KeyError.
 func Load(o Options) (*Configuration, error) {
 	if o.Env == nil {
 		o.Env = os.LookupEnv
@@ -208,7 +208,7 @@ func (c *Configuration) addFile(path, name string) (found bool, err error) {
 	if _, err := c.options.ReadFile(path); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	file := conffile.Reader{Dir: c.options.ConfDir, ReadFile: c.options.ReadFile, Warn: c.warn}
+	file := conffile.SiteReader{Dir: c.options.ConfDir, ReadFile: c.options.ReadFile, Warn: c.warn}
 	properties, err := file.Read(path)
 	for _, p := range properties {
 		c.addProperty(p, name)

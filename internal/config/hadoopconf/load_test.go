@@ -156,7 +156,7 @@ func FuzzLoadXML(f *testing.F) {
 			if (err1 == nil) != (err2 == nil) || (err1 != nil && err1.Error() != err2.Error()) {
 				t.Fatalf("%v, then %v", err1, err2)
 			}
-			var load *conffile.Error
+			var load *conffile.SiteError
 			if err1 != nil {
 				if !errors.As(err1, &load) || strings.Contains(err1.Error(), "\n") {
 					t.Fatalf("error %v", err1)

@@ -37,7 +37,7 @@ func newKey[T any](s *section, k Key, f conffile.Format[T]) typedKey[T] {
 
 // read returns the parsed value of the key, or the default if the key is unset or invalid. An invalid value is normally
 // recorded in r as an error. It causes only a warning if the key is marked ReadLater, if the configured release is 2.x
-// and does not read the key, or if the parser returns a value.DefaultError. These exceptions let gojn start with values
+// and does not read the key, or if the parser returns a conffile.DefaultError. These exceptions let gojn start with values
 // that the Java JournalNode tolerates.
 func (k typedKey[T]) read(r *reader) T {
 	text, set, err := r.Get(k.Name)

@@ -1,8 +1,3 @@
-// Package redact identifies configuration keys whose values must not appear in /conf or in messages. It corresponds to
-// org.apache.hadoop.conf.ConfigRedactor.
-//
-// The package is tested through its callers, in internal/config/hadoopconf and servlet.
-
 package hadoopconf
 
 import (
@@ -10,6 +5,8 @@ import (
 	"slices"
 	"strings"
 )
+
+// This file identifies the keys whose values must not appear in /conf or in messages (org.apache.hadoop.conf.ConfigRedactor).
 
 const (
 	// PatternsKey is the configuration key that lists additional patterns of sensitive keys.

@@ -11,7 +11,7 @@ type passwordReader struct {
 }
 
 // providerPassword returns the named password from the first credential provider that contains it. Any error is a
-// *credentials.Error.
+// *ProviderError.
 func (s *passwordReader) providerPassword(name string) (password string, found bool, err error) {
 	if s.providers == nil {
 		paths := providerPath.read(&s.reader)

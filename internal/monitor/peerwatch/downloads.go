@@ -11,8 +11,8 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
-	"gojn/servlet"
 )
 
 const (
@@ -40,7 +40,7 @@ func (w *Watch) TryDownloads(ctx context.Context) bool {
 			journals = slices.DeleteFunc(journals, func(j peers.Journal) bool { return j.ID == l.id })
 		}
 	}
-	results := map[peers.Peer]servlet.Download{}
+	results := map[peers.Peer]health.Download{}
 	ok := true
 	for _, j := range journals {
 		list, err := w.cfg.Peers.Of(ctx, j)
@@ -59,7 +59,7 @@ func (w *Watch) TryDownloads(ctx context.Context) bool {
 			if errors.As(err, &remote) && remote.Class == string(javaerr.JournalNotFormatted) {
 				continue // An unformatted peer does not report its HTTP address.
 			}
-			result := servlet.Download{Node: peer.String(), At: time.Now(), Reachable: reachable}
+			result := health.Download{Node: peer.String(), At: time.Now(), Reachable: reachable}
 			if err != nil {
 				result.Error = strings.Join(strings.Fields(err.Error()), " ")
 			}
@@ -110,8 +110,8 @@ func (w *Watch) tryDownload(ctx context.Context, peer peers.Peer, j peers.Journa
 }
 
 // Downloads returns the result of the latest download check for each peer, sorted by peer.
-func (w *Watch) Downloads() []servlet.Download {
+func (w *Watch) Downloads() []health.Download {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.SortedFunc(maps.Values(w.downloads), func(a, b servlet.Download) int { return cmp.Compare(a.Node, b.Node) })
+	return slices.SortedFunc(maps.Values(w.downloads), func(a, b health.Download) int { return cmp.Compare(a.Node, b.Node) })
 }

@@ -5,6 +5,7 @@ import (
 
 	"gojn/internal/fault"
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
@@ -13,7 +14,7 @@ import (
 // A localJournal is a point-in-time view of one journal on this node.
 type localJournal struct {
 	id             string
-	health         jnserver.JournalHealth
+	health         health.Journal
 	journal        *jnserver.Journal // nil if the journal is not open
 	snapshot       *journal.Snapshot
 	receivingEdits bool // whether the active NameNode has a segment open here or is in the middle of a roll
@@ -39,15 +40,15 @@ func (w *Watch) localJournals() []localJournal {
 		// snapshot.
 		l.snapshot = l.latestSnapshot()
 		if m := w.cached(l.id); m.comparedInfo == l.snapshot.Info {
-			l.health.WriterError = cmp.Or(h.WriterError, m.namespaceErr)
-			l.health.Faults = h.Faults.With(fault.OtherCluster, m.namespaceErr)
+			mismatch := l.health.AddFault(fault.OtherCluster, m.namespaceErr)
+			l.health.WriterError = cmp.Or(h.WriterError, mismatch)
 		}
 		_, participating := w.receivingEdits.Load(h.JournalID)
-		if n := len(h.Refused); participating && n > 0 && h.Refused[n-1].Call == "startLogSegment" {
+		if participating && len(h.Refused) > 0 && h.Refused[0].Call == "startLogSegment" {
 			// A recently rejected startLogSegment call means that the roll failed on this node.
-			participating = w.cfg.Now().Sub(h.Refused[n-1].Last) > rollGracePeriod
+			participating = w.cfg.Now().Sub(h.Refused[0].Last) > rollGracePeriod
 		}
-		l.receivingEdits = participating || h.Participation.Writing
+		l.receivingEdits = participating || h.Writing
 		list = append(list, l)
 	}
 	return list
@@ -62,7 +63,7 @@ func (l localJournal) latestSnapshot() *journal.Snapshot {
 }
 
 func (l localJournal) state() localState {
-	s := localState{formatted: l.health.Formatted, writing: l.health.Participation.Writing, promised: l.health.Promised}
+	s := localState{formatted: l.health.Formatted, writing: l.health.Writing, promised: l.health.Promised}
 	if s.writing {
 		s.lastTxID = l.quorumNode().Last
 	}
@@ -79,7 +80,7 @@ func (l localJournal) quorumNode() quorum.Node {
 		Promised:    s.Promised,
 		Writer:      s.Writer,
 		Writing:     quorum.VerdictOf(l.receivingEdits),
-		Last:        max(s.Highest, h.Participation.First-1),
+		Last:        max(s.Highest, h.OpenSegment()-1),
 	}
 }
 
@@ -87,6 +88,6 @@ func (l localJournal) quorumNode() quorum.Node {
 // no open segment, which matches how the peers describe themselves.
 func (l localJournal) withPeers(others quorum.Others) []quorum.Node {
 	self := l.quorumNode()
-	self.Writing = quorum.VerdictOf(l.health.Participation.Writing)
+	self.Writing = quorum.VerdictOf(l.health.Writing)
 	return append([]quorum.Node{self}, others.Answers...)
 }

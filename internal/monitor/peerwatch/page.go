@@ -123,9 +123,9 @@ func (w *Watch) quickPoll(ctx context.Context, l localJournal) {
 	poll.progress = peerProgress(others, poll.at, poll.lastTxID, after.Highest)
 	// The poll can prove that the NameNode is not writing to a peer only if that NameNode was writing to this node both
 	// before and after the poll.
-	if p := l.health.Participation; p.Writing && after.IsWriting && after.Promised == poll.localGeneration.promised {
+	if l.health.Writing && after.IsWriting && after.Promised == poll.localGeneration.promised {
 		for i, n := range others.Answers {
-			poll.progress[i].Out = poll.leftOutReason(n, j.lastQuickPoll, p.Since)
+			poll.progress[i].Out = poll.leftOutReason(n, j.lastQuickPoll, l.health.WritingSince)
 		}
 	}
 	j.lastQuickPoll = poll

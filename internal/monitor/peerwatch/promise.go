@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
 )
@@ -39,8 +39,8 @@ func (r *epochConflict) update(promised storage.Epoch, others quorum.Others, noW
 
 // currentConflict returns the recorded epoch conflict if it still applies to the journal described by h. It returns the
 // zero value if the journal has since promised another epoch or opened a segment.
-func (f findings) currentConflict(h jnserver.JournalHealth) epochConflict {
-	if f.state.promised == h.Promised && !h.Participation.Writing {
+func (f findings) currentConflict(h health.Journal) epochConflict {
+	if f.state.promised == h.Promised && !h.Writing {
 		return f.conflict
 	}
 	return epochConflict{}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/internal/fault"
-	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
 	"gojn/servlet"
@@ -97,13 +97,13 @@ func (f *findings) lacksUsableMajority(l localJournal) bool {
 // refines the reason with details that only this node knows.
 func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason string) {
 	self := l.quorumNode()
-	p := l.health.Participation
+	h := l.health
 	alone := errors.Is(f.err, peers.ErrNotConfigured)
 	writer := f.writer
-	if alone && l.health.Promised == 0 {
+	if alone && h.Promised == 0 {
 		writer.None = true
 	}
-	if writer.None && l.health.Unused { // Faults in an unused journal are harmless.
+	if writer.None && h.Unused { // Faults in an unused journal are harmless.
 		return true, "", "this journal is not in the configuration, and no NameNode appears to write to it"
 	}
 	verdict, why := writer.InQuorum(self)
@@ -117,8 +117,8 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 	open := slices.IndexFunc(f.others.Answers, mayHaveOpenSegment)
 	yes = verdict == quorum.Yes
 	switch {
-	case yes && p.Writing:
-		reason = fmt.Sprintf("the active NameNode's segment %d is open here", p.First)
+	case yes && h.Writing:
+		reason = fmt.Sprintf("the active NameNode's segment %d is open here", h.OpenSegment())
 	case yes && !writer.None:
 		reason = "the active NameNode has just finalized its segment here"
 	case yes && alone:
@@ -134,20 +134,20 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 		reason = "this node " + f.conflict.text
 	case f.polledAt.IsZero():
 		why.Kind = ""
-		reason = "not known yet: the other nodes are still being polled; " + p.Reason
+		reason = "not known yet: the other nodes are still being polled; " + h.NotWriting
 	case alone:
-		reason = p.Reason + " (cannot ask the other JournalNodes whether a NameNode is writing: " +
+		reason = h.NotWriting + " (cannot ask the other JournalNodes whether a NameNode is writing: " +
 			"dfs.namenode.shared.edits.dir is not set on this node)"
 	case f.err != nil:
-		reason = fmt.Sprintf("%s; cannot determine the other JournalNodes: %v", p.Reason, f.err)
+		reason = fmt.Sprintf("%s; cannot determine the other JournalNodes: %v", h.NotWriting, f.err)
 	case quorum.NoWriter(f.others.Nodes, all) == quorum.Yes:
 		why.Kind = ""
 		reason = "not known yet: polling the other nodes again to confirm that no NameNode is writing"
 	case open >= 0:
-		reason = fmt.Sprintf("%s; meanwhile, %s may have the active NameNode's segment open", p.Reason, f.others.Answers[open].Name)
+		reason = fmt.Sprintf("%s; meanwhile, %s may have the active NameNode's segment open", h.NotWriting, f.others.Answers[open].Name)
 	default:
 		reason = fmt.Sprintf("%s; a NameNode may be writing, because only %d of %d nodes report that they have no segment open",
-			p.Reason, closed, f.others.Nodes)
+			h.NotWriting, closed, f.others.Nodes)
 		for _, n := range all {
 			if n.Writing == quorum.Unknown {
 				reason += "; " + n.Error
@@ -159,7 +159,7 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 
 // Health returns the health of this node's journals, including faults detected by polling the peers. It omits journals
 // that the configuration names but that are hosted only on other nodes.
-func (w *Watch) Health() (list []jnserver.JournalHealth) {
+func (w *Watch) Health() (list []health.Journal) {
 	for _, l := range w.localJournals() {
 		h := l.health
 		j := w.cached(l.id)
@@ -167,9 +167,9 @@ func (w *Watch) Health() (list []jnserver.JournalHealth) {
 			continue
 		}
 		r := j.currentConflict(h)
-		h.Participation.Reason = cmp.Or(r.text, h.Participation.Reason)
+		h.NotWriting = cmp.Or(r.text, h.NotWriting)
 		if r.confirmed {
-			h.Faults = h.Faults.With(fault.PromisedMore, errors.New(r.text))
+			h.PromiseError = h.AddFault(fault.PromisedMore, errors.New(r.text))
 		}
 		list = append(list, h)
 	}

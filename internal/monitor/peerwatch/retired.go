@@ -5,7 +5,7 @@ import (
 	"path"
 	"time"
 
-	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/storage"
 )
 
@@ -29,7 +29,7 @@ func (w *Watch) checkRetired(context.Context, time.Duration) time.Duration {
 
 // RetiredAt returns the time at which an operator retired a journal, or the zero time. A journal is not retired if the
 // configuration names it, or if a NameNode has called it since startup.
-func (w *Watch) RetiredAt(h jnserver.JournalHealth) time.Time {
+func (w *Watch) RetiredAt(h health.Journal) time.Time {
 	if !h.Unused {
 		return time.Time{}
 	}

@@ -24,6 +24,7 @@ import (
 
 	"gojn/internal/base/logging"
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
@@ -94,7 +95,7 @@ type Watch struct {
 
 	mu        sync.Mutex
 	byID      map[string]*cacheEntry
-	downloads map[peers.Peer]servlet.Download
+	downloads map[peers.Peer]health.Download
 }
 
 // An election records that a journal promised a new epoch during a failover, at a time when this node was in the
@@ -116,7 +117,7 @@ type cacheEntry struct {
 	lastQuickPoll    quickPollResult
 	unavailablePeers int       // number of peers that were unreachable or not accepting edits at the last poll
 	countedAt        time.Time // when the peers were last counted; zero if never
-	retiredAt        time.Time // see retired.Since
+	retiredAt        time.Time // see storage.RetiredSince
 }
 
 // findings holds the results of the full polls since the local journal last changed state. A state change invalidates
@@ -174,7 +175,7 @@ func (w *Watch) Run(ctx context.Context) {
 		journals := w.localJournals()
 		for _, l := range journals {
 			w.logEpochConflict(l)
-			if l.health.VoteError == nil {
+			if l.health.VoteError == "" {
 				continue
 			}
 			if _, busy := w.claimingVote.LoadOrStore(l.id, true); !busy {

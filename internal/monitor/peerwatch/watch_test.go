@@ -14,6 +14,7 @@ import (
 
 	"gojn/internal/fault"
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/jnserver/jnservertest"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journal/journaltest"
@@ -50,7 +51,7 @@ func withFixture(t *testing.T, test func(s *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fixture{t: t}
 		s.setPeerResponse(quorum.Node{Writing: quorum.No})
-		env := jnservertest.NewEnv(memfs.NewMem(), jt.NoFetch)
+		env := jnservertest.NewEnv(memfs.New(), jt.NoFetch)
 		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
 		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
 		s.Watch = New(Config{Node: s.node, FS: env.FS, Peers: peers.New(peers.Config{}), Fetcher: func(time.Duration) *servlet.Fetcher { return nil },
@@ -394,7 +395,7 @@ func TestPeerProgress(t *testing.T) {
 
 // TestDiskError: a node whose disk is not writable is out of the quorum, even if no NameNode is writing.
 func TestDiskError(t *testing.T) {
-	l := localJournal{health: jnserver.JournalHealth{Faults: fault.List{fault.DiskFails.Errorf("the disk hangs")}}, snapshot: &journal.Snapshot{}}
+	l := localJournal{health: health.Journal{Faults: fault.List{fault.DiskFails.Errorf("the disk hangs")}}, snapshot: &journal.Snapshot{}}
 	f := findings{polledAt: time.Now(), writer: quorum.Writer{None: true}}
 	if yes, kind, reason := f.inQuorum(l); yes || kind != fault.DiskFails || reason != "the disk hangs" {
 		t.Error(yes, reason)

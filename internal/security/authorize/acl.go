@@ -16,7 +16,7 @@ type ACL struct {
 	users, groups []string
 }
 
-// ParseACL parses an ACL of the form "user1,user2 group1,group2". See value.SplitACL for details.
+// ParseACL parses an ACL of the form "user1,user2 group1,group2". See conffile.SplitACL for details.
 func ParseACL(text string) ACL { return newACL(conffile.SplitACL(text)) }
 
 // newACL builds an ACL from comma-separated lists of users and groups.

@@ -82,7 +82,7 @@ func authorizeCase(t *testing.T, release compat.Release, keys []hadoopconf.KV, w
 	if settings.Security.Kerberos {
 		rules, method = "DEFAULT", "KERBEROS"
 	}
-	names, err := kerberos.ParseRules(rules, kerberos.Hadoop, "EXAMPLE.COM")
+	names, err := kerberos.ParseNameRules(rules, kerberos.Hadoop, "EXAMPLE.COM")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,4 +16,6 @@
 //	kdc.go                     transport to the KDCs, with failover
 //	keytab.go, ticketcache.go  parsers for keytabs and ticket caches
 //	fields.go                  binary fields and principal names, shared by both parsers
+//	principal.go, hostnames.go service/host@REALM, and Hadoop's _HOST (Java SecurityUtil.getServerPrincipal)
+//	authtolocal.go             the auth_to_local rules, which map principals to users (Java KerberosName)
 package kerberos

@@ -1,6 +1,3 @@
-// Package principals parses Kerberos principals of the form service/host@REALM, expands Hadoop's _HOST placeholder, and
-// maps principals to user names with auth_to_local rules (Java KerberosName, SecurityUtil.getServerPrincipal).
-
 package kerberos
 
 import (

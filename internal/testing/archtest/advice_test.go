@@ -33,10 +33,6 @@ var advisers = []string{"internal/admin/remedy/", "internal/admin/change/", "int
 // mayNameRiskyStep maps each other file and text that riskySteps matches to the reason why that is no recommendation, or why it
 // cannot be reworded.
 var mayNameRiskyStep = map[string]string{
-	"jnserver/journal/continuity.go: bootstrapStandby":              "a released RPC exception, which status quotes without this part",
-	"jnserver/journal/continuity.go: Start it again":                "a released RPC exception, which status quotes without this part",
-	"internal/fault/kinds.go: mv {":                                 "a released RPC exception; status asks before this step",
-	"internal/fault/kinds.go: cp {":                                 "a released RPC exception; status asks before this step",
 	"internal/admin/backup/livejournal.go: move it aside":           "it describes the plan of restore",
 	"internal/admin/backup/place.go: rm r":                          "a list of words that are probably not a backup's target",
 	"internal/admin/undo/decide.go: start it only after a NameNode": "it is a JournalNode that is started",

@@ -10,6 +10,7 @@ import (
 	"gojn/internal/fault"
 	"gojn/storage"
 	"gojn/storage/smallfile"
+	"gojn/storage/vfs"
 )
 
 // An operator may copy an entire directory, file by file, over the directory of a running node. The Java JournalNode
@@ -72,10 +73,8 @@ func (g *Guard) Objection() error {
 			return fault.EpochAddedManually.Errorf("%s was put in over the node's own epoch %d",
 				d.SegmentPath(storage.WriterName), g.refused.writer).WithRemedy(d.Root())
 		}
-		f := fault.FileRejected.Errorf("the epoch files were copied in by hand together with %s, which the node has rejected",
-			d.SegmentPath(g.refused.name))
-		f.File = strings.TrimSuffix(g.refused.name, storage.SuffixRejected)
-		return f.WithRemedy(d.Root())
+		return fault.FileRejected.Errorf("the epoch files were copied in by hand together with %s, which the node has rejected",
+			d.SegmentPath(g.refused.name)).WithRemedy(d.Root())
 	}
 	return nil
 }
@@ -150,10 +149,22 @@ func (g *Guard) recordRefusal(name string) error {
 	return err
 }
 
-// Load reads the marker file if it appears in entries, the listing of current/, and removes the marker if it is
-// obsolete. An unreadable marker is never considered obsolete.
+// Load reads the marker file if it appears in entries, the listing of current/, and removes the marker if it is obsolete.
 func (g *Guard) Load(entries []fs.DirEntry) error {
 	d := g.dir
+	refused, obsolete := readRefusal(d.FS(), d.CurrentDir(), entries)
+	if obsolete {
+		return d.RemoveIfThere(d.SegmentPath(RefusedName))
+	}
+	if refused.name != "" {
+		g.refused = refused
+	}
+	return nil
+}
+
+// readRefusal reads the marker file in the directory current, whose listing is entries. It returns the zero value if there is
+// no marker, or if the marker is obsolete. An unreadable marker is never considered obsolete.
+func readRefusal(fsys vfs.FS, current string, entries []fs.DirEntry) (_ refusal, obsolete bool) {
 	found := false
 	rejected := ""
 	for _, e := range entries {
@@ -165,21 +176,32 @@ func (g *Guard) Load(entries []fs.DirEntry) error {
 		}
 	}
 	if !found {
-		return nil
+		return refusal{}, false
 	}
-	writer, _, err := smallfile.ReadPersistentLong(d.FS(), d.SegmentPath(RefusedName))
+	writer, _, err := smallfile.ReadPersistentLong(fsys, current+"/"+RefusedName)
 	if err != nil {
 		writer = unknownEpoch
 	}
 	if rejected == "" {
-		onDisk, _, err := smallfile.ReadPersistentLong(d.FS(), d.SegmentPath(storage.WriterName))
+		onDisk, _, err := smallfile.ReadPersistentLong(fsys, current+"/"+storage.WriterName)
 		if err == nil && writer != unknownEpoch && onDisk >= writer {
-			return d.RemoveIfThere(d.SegmentPath(RefusedName))
+			return refusal{}, true
 		}
 		rejected = storage.WriterName
 	}
-	g.refused = refusal{rejected, storage.Epoch(writer)}
-	return nil
+	return refusal{rejected, storage.Epoch(writer)}, false
+}
+
+// ObjectsAfterStart reports whether a Guard would object to voting after the node has started with the directory current as
+// the journal's current/. It changes nothing.
+func ObjectsAfterStart(fsys vfs.FS, current string) (bool, error) {
+	entries, err := fsys.ReadDir(current)
+	refused, _ := readRefusal(fsys, current, entries)
+	if err != nil || refused.name == "" {
+		return false, err
+	}
+	writer, _, err := smallfile.ReadPersistentLong(fsys, current+"/"+storage.WriterName)
+	return storage.Epoch(writer) != refused.writer, err
 }
 
 // BeforeWriter is called before the journal records a writer epoch or starts a segment, which may let the journal take

@@ -3,7 +3,7 @@
 //
 // Only an active NameNode purges edits. A disk that is full of edits must therefore still allow a NameNode to become
 // active, and must do so again each time the NameNode aborts, until an operator intervenes. Part of the reserve file
-// (see package reserve) is set aside for this purpose:
+// (see reserve.go) is set aside for this purpose:
 //
 //   - A roll requires a full reserve and takes no space from it. Only an urgent segment may use the
 //     reserve: a NameNode's first segment, or the one that saveNamespace starts (see storage.Room).

@@ -8,7 +8,7 @@
 //	closed.go       reads the state of a journal that is not open
 //	scrub.go        verifies finalized segments
 //
-// Further tests are in jnserver, jnserver, and internal/monitor.
+// Further tests are in packages jnserver and monitor.
 package inspect
 
 import (

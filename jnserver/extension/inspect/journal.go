@@ -25,13 +25,9 @@ type Findings struct {
 	Surplus time.Time
 	// Tried reports whether a test write was attempted, and Writable whether it succeeded.
 	Tried, Writable bool
-
-	denied error
+	// Denied is non-nil if the node lacks the permission to read a finalized segment.
+	Denied error
 }
-
-// Denied returns an error if the node lacks the permission to read a finalized segment. It is not a field of Findings,
-// because a public package has an alias of that type.
-func Denied(f Findings) error { return f.denied }
 
 // A Trial controls whether Inspect may write a test file to find out if a disk has recovered from an error.
 type Trial struct {
@@ -68,7 +64,7 @@ func (in *Inspector) Inspect(trial Trial, answered func()) (f Findings) {
 		f.Surplus, _ = in.disk.Modified(seg) // the segment may just have been purged
 	}
 	answered()
-	f.denied = in.permissions.next(in.disk, in.journal.Published().Segments)
+	f.Denied = in.permissions.next(in.disk, in.journal.Published().Segments)
 	in.journal.Hold(func() {
 		if in.journal.Closed() {
 			f = Findings{}

@@ -70,7 +70,7 @@ func newCluster(t testing.TB, disks ...disk) *cluster {
 	t.Helper()
 	c := &cluster{t: t, epoch: 10}
 	for i, d := range disks {
-		n := &node{cluster: c, name: string(rune('A' + i)), mem: memfs.NewMem(), java: d.java, down: d.down}
+		n := &node{cluster: c, name: string(rune('A' + i)), mem: memfs.New(), java: d.java, down: d.down}
 		c.all = append(c.all, n)
 		if !d.down || d.file != nil {
 			n.fill(d)

@@ -29,7 +29,7 @@ func (finalizedOn) Holder(context.Context, string, string, storage.TxID) (quorum
 // the other nodes.
 func TestNeededToFinalize(t *testing.T) {
 	var access journal.Access
-	env := jt.NewEnv(memfs.NewMem(), nil)
+	env := jt.NewEnv(memfs.New(), nil)
 	env.Add = func(a journal.Access) journal.Extensions { access = a; return journal.Extensions{} }
 	jt.Open(t, env)
 	for answers, want := range map[finalizedOn]bool{{1, 3}: true, {2, 3}: false, {0, 0}: false} {

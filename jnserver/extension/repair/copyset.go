@@ -1,9 +1,3 @@
-// Package copyset compares several nodes' copies of a segment, and fills the corrupt regions of one copy from the
-// others. Both a running node and fsck use it for repairs. Package quorum decides which copies hold the same version of
-// the segment.
-//
-// The package is tested through the repair tests of its callers, in jnserver/extension/repair and internal/admin/fsck.
-
 package repair
 
 import (

@@ -4,6 +4,8 @@
 // A repair needs no NameNode, and never changes an epoch or the record of an unfinished recovery. Except in Refill, it
 // holds the journal's lock only to begin and to finish, and not while it queries other nodes. Package quorum decides
 // which copies may be used, and package fetch manages the files.
+//
+// fsck repairs a stopped node with the same [CopySet].
 package repair
 
 import (

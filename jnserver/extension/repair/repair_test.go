@@ -547,7 +547,7 @@ func TestRepairErrors(t *testing.T) {
 // TestHolderAndOpenCopy: Holder reports how far the segment has been written. OpenCopy serves the acknowledged part of
 // the open segment, and the entire file of any other in-progress segment.
 func TestHolderAndOpenCopy(t *testing.T) {
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, w := jnservertest.Written(t, jnservertest.NewEnv(mem, jt.NoFetch))
 	if open, earlier := j.Holder(4).Had, j.Holder(1).Had; open != 8 || earlier != 6 {
 		t.Errorf("it has had txid %d of the open segment, and knows %d as committed", open, earlier)

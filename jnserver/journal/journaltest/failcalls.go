@@ -121,7 +121,7 @@ func FailEachOperation(t *testing.T, open Opener) {
 // fewer than n operations.
 func failCall(t *testing.T, open Opener, prepare, call journalCall, n int, fault error) bool {
 	t.Helper()
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	Must(t, mem.MkdirAll(EditsDir, 0o755))
 	mem = Everything(mem)
 	armed, count, lost := false, 0, errors.As(fault, new(*memfs.Lost)) // A vfs.Lost fault applies only to syncs.

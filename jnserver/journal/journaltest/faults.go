@@ -34,7 +34,7 @@ type Fault struct {
 	Match func(op memfs.Op) bool
 }
 
-// Hook returns EIO if op should fail. Pass it to vfs.Inject.
+// Hook returns EIO if op should fail. Pass it to memfs.Inject.
 func (f *Fault) Hook(op memfs.Op) error {
 	if f.Armed && f.Match(op) {
 		return syscall.EIO

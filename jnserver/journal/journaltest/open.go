@@ -126,7 +126,7 @@ func Wipe(t testing.TB, j Journal, fsys vfs.FS) {
 // Wiped returns a journal that was reopened with the given peers after Wipe, along with its disk and Env.
 func Wiped(t testing.TB, peers journal.Peers) (*journal.Journal, *memfs.Mem, Env) {
 	t.Helper()
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	env := NewEnv(mem, NoFetch)
 	Wipe(t, Open(t, env), mem)
 	env.Peers = peers
@@ -151,7 +151,7 @@ func RecordEvents[E journal.Event](listener *journal.Listener) *[]E {
 // DiskAfterAccept returns the disk of a journal that was closed after Fill and an acceptRecovery of segment 4-8 in epoch 12.
 func DiskAfterAccept(t *testing.T) *memfs.Mem {
 	t.Helper()
-	mem := memfs.NewMem()
+	mem := memfs.New()
 	j, _ := Written(t, NewEnv(mem, NoFetch))
 	w := NewWriter(t, j, 12)
 	Must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x"))

@@ -40,8 +40,8 @@ func (n *node) isDir() bool { return n.mode.IsDir() }
 
 const memUmask = 0o022
 
-// NewMem returns a file system that contains only the root directory.
-func NewMem() *Mem {
+// New returns a file system that contains only the root directory.
+func New() *Mem {
 	const huge = 1 << 40
 	return &Mem{root: newDir(0o755), info: vfs.FSInfo{Kind: "mem", FreeBytes: huge, TotalBytes: huge, FreeInodes: huge}}
 }

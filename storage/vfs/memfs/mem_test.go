@@ -15,7 +15,7 @@ func TestOS(t *testing.T) {
 
 func newMem(t *testing.T) (*memfs.Mem, string) {
 	t.Helper()
-	m := memfs.NewMem()
+	m := memfs.New()
 	if err := m.MkdirAll("/data/jn", 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
 // Package vfstest provides a conformance suite for implementations of vfs.FS, and real file systems on small loop
-// devices for tests that run as root. The tests of package vfs run the suite.
+// devices for tests that run as root. The tests of packages vfs and memfs run the suite.
 package vfstest
 
 import (
