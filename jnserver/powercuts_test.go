@@ -41,8 +41,8 @@ func scenarios() []st.Scenario[*jnserver.Dir] {
 func replaceScenarios() []st.Scenario[*jnserver.Dir] {
 	damaged := func(t *testing.T, mem *memfs.Mem, _ *storage.Dir) { st.CorruptSegment(t, mem, st.CurrentDir, 4, 6) }
 	return []st.Scenario[*jnserver.Dir]{
-		{Name: "ReplaceDamaged", Before: damaged, Retryable: true, Run: func(d *jnserver.Dir) error { return jnservertest.Replace(d, 4, 6) }},
-		{Name: "ReplaceDamaged beside previous", Retryable: true, Run: func(d *jnserver.Dir) error { return jnservertest.Replace(d, 4, 6) },
+		{Name: "Replacement", Before: damaged, Retryable: true, Run: func(d *jnserver.Dir) error { return jnservertest.Replace(d, 4, 6) }},
+		{Name: "Replacement beside previous", Retryable: true, Run: func(d *jnserver.Dir) error { return jnservertest.Replace(d, 4, 6) },
 			Before: func(t *testing.T, mem *memfs.Mem, d *storage.Dir) {
 				st.Must(t, errors.Join(d.PreUpgrade(), d.Upgrade(st.UpgradedInfo)))
 				damaged(t, mem, d)
@@ -67,12 +67,12 @@ var fullDisks = []struct {
 	fails []string
 }{
 	{"no blocks", func(m *memfs.Mem) { st.LimitFreeSpace(m, 0, 1000) }, []string{"StartSegment", "complete acceptRecovery", "PromoteSynced",
-		"PromoteSynced over one in progress", "ReplaceDamaged", "ReplaceDamaged beside previous"}},
+		"PromoteSynced over one in progress", "Replacement", "Replacement beside previous"}},
 	// One inode is all that the reserve has to give.
 	{"no inodes", func(m *memfs.Mem) { st.LimitFreeSpace(m, st.AmpleSpace, 0) }, []string{"StartSegment", "complete acceptRecovery", "Format",
 		"Format with previous", "Format with previous.tmp", "Upgrade", "promise on a wiped node", "GrantVote by hand",
 		"Format of a wiped node", "Upgrade of a wiped node", "PromoteSynced", "PromoteSynced over one in progress",
-		"ReplaceDamaged", "ReplaceDamaged beside previous", "UndoFormat", "UndoFormat without a copy"}},
+		"Replacement", "Replacement beside previous", "UndoFormat", "UndoFormat without a copy"}},
 }
 
 // noSpace reports whether an error is for lack of space; downloads stop before the disk is full.

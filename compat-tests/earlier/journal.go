@@ -41,7 +41,9 @@ type journal struct {
 	CanRollBack bool             `json:"canRollBack,omitempty"`
 	Segments    []segment        `json:"segments"`
 	Paxos       []recoveryRecord `json:"paxos,omitempty"`
-	Files       []string         `json:"files,omitempty"` // files in current/ other than segments and recovery records
+	Files       []string         `json:"files,omitempty"`  // files in current/ other than segments and recovery records
+	NoVote      bool             `json:"noVote,omitempty"` // the journal must stay out of failovers until a segment is started
+	Retired     bool             `json:"retired,omitempty"`
 	records     map[int64][]byte
 	busy        bool // a call hangs until the node is killed, so getJournalState would block
 	jid, root   string

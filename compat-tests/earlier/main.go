@@ -1,11 +1,11 @@
 // Command earlier records the files that a given version of journalnode leaves on disk. It drives one journal into each
 // state of interest, kills the node with SIGKILL, and archives the edits directory along with a description of what the
-// node had acknowledged:
+// node had acknowledged. It also has that version write a backup:
 //
-//	earlier <journalnode> <commit> <out.tar.gz>
+//	earlier <journalnode> <commit> <out.tar.gz> <backup directory>
 //
-// scripts/earlier-directory.sh builds a commit and runs this command. TestEarlierDirectories reads the archives. The
-// tests in this package check upgrades, downgrades, and the command scripts of earlier releases.
+// scripts/earlier-directory.sh builds a commit and runs this command. TestEarlierDirectories reads the archives, and
+// TestEarlierBackups the backups. The tests in this package check upgrades, downgrades, and the last release's command scripts.
 package main
 
 import (
@@ -17,24 +17,27 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 4 {
-		fmt.Fprintln(os.Stderr, "usage: earlier <journalnode> <commit> <out.tar.gz>")
+	if len(os.Args) != 5 {
+		fmt.Fprintln(os.Stderr, "usage: earlier <journalnode> <commit> <out.tar.gz> <backup directory>")
 		os.Exit(2)
 	}
-	if err := run(os.Args[1], os.Args[2], os.Args[3]); err != nil {
+	if err := run(context.Background(), os.Args[1], os.Args[2], os.Args[3], os.Args[4]); err != nil {
 		fmt.Fprintln(os.Stderr, "earlier:", err)
 		os.Exit(1)
 	}
 }
 
-func run(command, commit, out string) (err error) {
+func run(ctx context.Context, command, commit, out, backup string) (err error) {
 	top, err := os.MkdirTemp("", "earlier-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(top)) }()
 	edits := filepath.Join(top, "edits")
-	journals, err := writeJournals(context.Background(), command, edits)
+	if err := writeBackup(ctx, command, filepath.Join(top, "backed-up"), backup); err != nil {
+		return err
+	}
+	journals, err := writeJournals(ctx, command, edits, append(scripts, scriptsForOwnFiles(command)...))
 	if err != nil {
 		return err
 	}
@@ -45,7 +48,7 @@ func run(command, commit, out string) (err error) {
 }
 
 // writeJournals starts a node, runs each script on a separate journal, and kills the node.
-func writeJournals(ctx context.Context, command, edits string) (_ map[string]*journal, err error) {
+func writeJournals(ctx context.Context, command, edits string, scripts []script) (_ map[string]*journal, err error) {
 	n, err := start(command, edits)
 	if err != nil {
 		return nil, err

@@ -13,11 +13,14 @@ import (
 	"gojn/compat-tests/internal/wire"
 )
 
-// scripts lists the journals to create, each with the calls that bring it into its final state.
-var scripts = []struct {
+// A script brings the journal jid into the state that left describes.
+type script struct {
 	jid, left string
 	run       func(j *journal)
-}{
+}
+
+// scripts lists the journals that every version can create.
+var scripts = []script{
 	{"formatted", "formatted, nothing else", (*journal).format},
 	{"nothing", "a segment without a transaction", func(j *journal) {
 		j.format()

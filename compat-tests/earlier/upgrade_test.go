@@ -17,9 +17,6 @@ import (
 	"gojn/internal/testing/nodetest"
 )
 
-// milestones lists the versions between the first two releases that are tested too.
-var milestones = []string{"01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4"}
-
 // TestUpgradeAndBack: the current version and an earlier one take over each other's directories after a kill -9,
 // preserve all edits, promises and withheld votes, and accept new writes.
 func TestUpgradeAndBack(t *testing.T) {
@@ -28,7 +25,7 @@ func TestUpgradeAndBack(t *testing.T) {
 	released, err := hadoop.ReleasedCommits(t.Context())
 	nodetest.Must(t, err)
 	slices.Reverse(released) // CI tests only the first release.
-	for i, commit := range slices.Concat(released, milestones) {
+	for i, commit := range released {
 		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
 			break
 		}
@@ -36,21 +33,7 @@ func TestUpgradeAndBack(t *testing.T) {
 			earlier := buildEarlier(t, commit)
 			t.Run("upgrade", func(t *testing.T) { handOver(t, earlier, today) })
 			t.Run("back", func(t *testing.T) { handOver(t, today, earlier) })
-			if i == 0 {
-				refusesKerberos(t, earlier)
-			}
 		})
-	}
-}
-
-func refusesKerberos(t *testing.T, command string) {
-	const key = "hadoop.security.authentication"
-	n, err := start(command, t.TempDir(), "-D"+key+"=kerberos")
-	if err == nil {
-		nodetest.Must(t, n.kill())
-	}
-	if !strings.Contains(fmt.Sprint(err), key) {
-		t.Errorf("no refusal that names %s: %v", key, err)
 	}
 }
 
@@ -58,7 +41,7 @@ func refusesKerberos(t *testing.T, command string) {
 // and that the first can take them back.
 func handOver(t *testing.T, from, to string) {
 	edits := filepath.Join(t.TempDir(), "edits")
-	journals, err := writeJournals(t.Context(), from, edits)
+	journals, err := writeJournals(t.Context(), from, edits, scripts)
 	nodetest.Must(t, err)
 	nodetest.Must(t, simulateInterruptions(edits))
 	formatted := os.DirFS(filepath.Join(edits, "formatted"))

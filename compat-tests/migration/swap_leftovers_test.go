@@ -11,28 +11,36 @@ import (
 // permanent; others are temporary and remain only after a kill. A name that ends in a slash is a directory, which the
 // test fills with a few files.
 var leftoverNames = []string{
-	"gojn.reserve",                             // permanent; reserves space for promises on a full disk
-	"gojn.vote",                                // marks a wiped node; ignored once there is a writer epoch
-	"gojn.next/",                               // files for the next segment
-	"edits.sync/",                              // downloads from peers; Java 3.x uses it too
-	"formatted.tmp/",                           // replaces current/ during a format
-	"gojn.replaced.1/",                         // partly created or deleted copy that a format keeps
-	"gojn.replaced.2/current/",                 // contents of such a copy
-	"current.tmp/",                             // the directory that a format replaced; Java 3.x uses it too
-	"finalized.tmp.tmp/",                       // created only by Java 3.x; gojn removes it
-	"current/VERSION.tmp",                      // Java writes VERSION in place
-	"current/last-promised-epoch.tmp",          // as in Java
-	"current/last-writer-epoch.tmp",            // as in Java
-	"current/paxos/4.tmp",                      // as in Java
-	"current/paxos/7.tmp",                      // has no corresponding recovery record
-	"current/" + inProgress4 + ".renewed",      // copy of a segment, as named by gojn up to 1.0.0
-	"current/gojn.renewed",                     // the current name of that copy
-	"current/" + inProgress4 + ".epoch=1.part", // download in progress
-	"current/" + inProgress4 + ".epoch=1",      // download without a recovery record, as in Java
-	"current/" + inProgress1 + ".renewed",      // copy of a segment that has since been finalized
+	"gojn.reserve",                                   // permanent; reserves space for promises on a full disk
+	"gojn.vote",                                      // marks a wiped node; ignored once there is a writer epoch
+	"gojn.next/",                                     // files for the next segment
+	"edits.sync/",                                    // downloads from peers; Java 3.x uses it too
+	"formatted.tmp/",                                 // replaces current/ during a format
+	"gojn.replaced.1/",                               // partly created or deleted copy that a format keeps
+	"gojn.replaced.2/current/",                       // contents of such a copy
+	"current.tmp/",                                   // the directory that a format replaced; Java 3.x uses it too
+	"finalized.tmp.tmp/",                             // created only by Java 3.x; gojn removes it
+	"current/VERSION.tmp",                            // Java writes VERSION in place
+	"current/last-promised-epoch.tmp",                // as in Java
+	"current/last-writer-epoch.tmp",                  // as in Java
+	"current/paxos/4.tmp",                            // as in Java
+	"current/paxos/7.tmp",                            // has no corresponding recovery record
+	"current/" + inProgress4 + ".renewed",            // copy of a segment, as named by gojn up to 1.0.0
+	"current/gojn.renewed",                           // the current name of that copy
+	"current/" + inProgress4 + ".epoch=1.part",       // download in progress
+	"current/" + inProgress4 + ".epoch=1",            // download without a recovery record, as in Java
+	"current/" + inProgress1 + ".renewed",            // copy of a segment that has since been finalized
+	"current/" + inProgress4 + ".torn",               // a segment as it was before a repair truncated it
+	"edits.sync/" + finalized1 + ".repair0",          // the new file of a repair
+	"edits.sync/" + finalized1 + ".repair0.0",        // another node's copy for that repair
+	"edits.sync/" + finalized1 + ".repair0.previous", // a link to the new file, on its way to previous/
+	"edits.sync/" + inProgress4 + ".repair0",
+	"edits.sync/" + inProgress4 + ".repair0.0",
+	"edits.sync/" + inProgress4 + ".repair0.previous",
 }
 
 const (
+	finalized1  = "edits_0000000000000000001-0000000000000000003"
 	inProgress1 = "edits_inprogress_0000000000000000001"
 	inProgress4 = "edits_inprogress_0000000000000000004"
 )
@@ -48,7 +56,8 @@ func isLeftover(name string) bool {
 	switch base := filepath.Base(name); {
 	case base == "gojn.reserve", base == "gojn.vote", strings.HasSuffix(base, ".tmp") && !strings.HasSuffix(name, "/"):
 		return true
-	case strings.HasSuffix(base, ".renewed"), strings.HasSuffix(base, ".part"), strings.Contains(base, ".epoch="):
+	case strings.HasSuffix(base, ".renewed"), strings.HasSuffix(base, ".part"), strings.HasSuffix(base, ".torn"),
+		strings.Contains(base, ".epoch="):
 		return true
 	}
 	return false

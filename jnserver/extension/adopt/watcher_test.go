@@ -503,6 +503,30 @@ func TestScanTimeout(t *testing.T) {
 	}
 }
 
+// TestAdoptionDuringRepair: a file copied over a damaged segment is adopted even if another segment is repaired
+// during the same scan.
+func TestAdoptionDuringRepair(t *testing.T) {
+	n := jnservertest.NewWatched(t)
+	n.Env.Holders = jnservertest.FinalizedPeer(6)
+	n.Restart()
+	for _, seg := range n.J.Snapshot().Segments[:2] {
+		jt.Flip(t, n.Mem, jt.CurrentDir+seg.Name, 20)
+		jt.Must(t, n.J.Scrub(seg, func(int) bool { return true }))
+	}
+	n.Tick(5)
+	n.Put(1, 3)
+	n.Hook = func(memfs.Op) error { // the scan has its list of damaged segments
+		n.Hook = nil
+		jt.Must(t, n.J.Repair(t.Context(), 4, jt.FetchBytes(jt.SegmentFile(4, 6))))
+		return nil
+	}
+	n.Tick(1)
+	n.WantEvents("adopted edits_1-3")
+	if bad := n.J.Snapshot().Bad; len(bad) > 0 {
+		t.Errorf("still damaged: %v", bad)
+	}
+}
+
 // TestWaitingFileIsRemoved: a file that is gone is not rejected, although it would now conflict with the open segment.
 func TestWaitingFileIsRemoved(t *testing.T) {
 	n := jnservertest.NewWatched(t)
