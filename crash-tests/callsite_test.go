@@ -80,10 +80,10 @@ func productFunction(f runtime.Frame) (name string, ok bool) {
 	return name, ok
 }
 
-// lineOf formats a source position with the last three elements of its path, as in "core/storage/dir.go:12".
+// lineOf formats a source position with the last two elements of its path, as in "storage/dir.go:12".
 func lineOf(file string, line int) string {
 	parts := strings.Split(file, "/")
-	return fmt.Sprintf("%s:%d", path.Join(parts[max(len(parts)-3, 0):]...), line)
+	return fmt.Sprintf("%s:%d", path.Join(parts[max(len(parts)-2, 0):]...), line)
 }
 
 // productLines returns a map from each source line visited by eachProductFile to the name of the enclosing function.
@@ -99,8 +99,8 @@ var productLines = sync.OnceValue(func() map[string]string {
 			if f.Recv != nil {
 				name = strings.TrimPrefix(types.ExprString(f.Recv.List[0].Type), "*") + "." + name
 			}
-			if pkg := file.Name.Name; helperPackage(pkg) {
-				name = pkg + "." + name
+			if helper := helperOf(where); helper != "" {
+				name = helper + "." + name
 			}
 			for line := fset.Position(f.Pos()).Line; line <= fset.Position(f.End()).Line; line++ {
 				lines[lineOf(where, line)] = name
@@ -110,10 +110,10 @@ var productLines = sync.OnceValue(func() map[string]string {
 	return lines
 })
 
-// eachProductFile parses each non-test file of the core, its helper packages and the extensions, and calls do with the
+// eachProductFile parses each non-test file of the core, its helpers and the extensions, and calls do with the
 // file's path in the module. It panics on a syntax error, which the compiler would already have rejected.
 func eachProductFile(do func(where string, fset *token.FileSet, file *ast.File)) {
-	for _, pkg := range []string{"internal/core/*", "jnserver/*", "storage/smallfile", "jnserver/extension/fulldisk"} {
+	for _, pkg := range []string{"storage", "storage/smallfile", "jnserver/journal", "jnserver/extension/*"} {
 		names, err := filepath.Glob("../" + pkg + "/*.go")
 		if err != nil {
 			panic(err)
@@ -132,9 +132,19 @@ func eachProductFile(do func(where string, fset *token.FileSet, file *ast.File))
 	}
 }
 
-// helperPackage reports whether the named package is a utility for package storage, so that the purpose of its syncs
-// depends on the caller.
-func helperPackage(name string) bool { return name == "smallfile" || name == "reserve" }
+// helpers maps the utilities of package storage to the prefixes of their files' paths. The purpose of their syncs depends on the
+// caller.
+var helpers = map[string]string{"smallfile": "storage/smallfile/", "reserve": "jnserver/extension/fulldisk/reserve"}
+
+// helperOf returns the name of the helper that a file belongs to, or "".
+func helperOf(file string) string {
+	for name, prefix := range helpers {
+		if strings.HasPrefix(file, prefix) {
+			return name
+		}
+	}
+	return ""
+}
 
 // internalExports lists the types and functions that are exported only so that the core and the extensions can call
 // each other.
@@ -145,6 +155,6 @@ func isEntryPoint(name string) bool {
 	if of == "Rewrite" || name == "Dir.EndRewrite" { // These are steps of Dir.Scan, whose caller determines their purpose.
 		return false
 	}
-	return name != "" && !helperPackage(of) && !slices.Contains(internalExports, of) &&
+	return name != "" && helpers[of] == "" && !slices.Contains(internalExports, of) &&
 		unicode.IsUpper(rune(name[strings.LastIndexByte(name, '.')+1]))
 }

@@ -59,5 +59,5 @@ expect "the manual's installation from source" "*$version" as_user "$(block sour
 expect "leaves nothing of root's in the clone" "" as_user 'find . -user root'
 
 # Tests that need root or other programs must skip themselves here, with a reason. `make long-go` runs them.
-readme 'make test' | sed 's/^SKIPPED/not on a bare machine:/' || fail "make test"
+readme 'make test' | sed 's/^=== SKIP:/not on a bare machine:/' || fail "make test"
 verdict

@@ -24,7 +24,7 @@ type fault struct {
 	fails        []failure
 }
 
-// A replacement is a change to the source of internal/core. The old text must occur there exactly once.
+// A replacement is a change to the source of jnserver/journal. The old text must occur there exactly once.
 type replacement struct{ old, new string }
 
 // A failure names a test method that a fault must break. The failure message must contain text, since an unrelated
@@ -108,7 +108,7 @@ func (f fault) overlay(dir string) (string, error) {
 	}
 	replace := make(map[string]string)
 	for i, r := range f.replacements {
-		source, text, err := find(filepath.Join(repo, "internal", "core"), r.old)
+		source, text, err := find(filepath.Join(repo, "jnserver", "journal"), r.old)
 		if err != nil {
 			return "", fmt.Errorf("fault %s: %w", f.name, err)
 		}

@@ -24,7 +24,7 @@ type part struct {
 }
 
 const (
-	quorum, copyset      = "jnserver/quorum", "jnserver/extension/repair"
+	quorum               = "jnserver/quorum"
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
 	admin, status        = "internal/admin", "internal/admin/status"
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
@@ -33,36 +33,38 @@ const (
 	fetch, adopt         = "jnserver/extension/fetch", "jnserver/extension/adopt"
 	formatcopy, fulldisk = "jnserver/extension/formatcopy", "jnserver/extension/fulldisk"
 	offline, repair      = "jnserver/extension/offline", "jnserver/extension/repair"
-	authorize, access    = "internal/security/authorize", "internal/security"
+	authorize, security  = "internal/security/authorize", "internal/security"
 	ldapgroups           = "internal/security/ldapgroups"
-	// These two packages test a storage directory and a journal, respectively, with all extensions enabled.
-	extensions, whole = "jnserver", "jnserver"
+	// whole tests a directory and a journal with all extensions.
+	whole = "jnserver"
 )
 
-// roots lists the directories to mutate. Every non-test Go file under them is mutated unless exempt.txt lists it, so
-// that a new file or package cannot be overlooked.
-var roots = []string{"internal/core", extensions, quorum, copyset, fsck, backup, diagnose, remedy, change, authorize, access, ldapgroups}
+// Every non-test Go file in these directories is mutated unless exempt.txt lists it, so that a new file or package cannot be
+// overlooked. That includes the subdirectories of trees, but not those of flatDirs.
+var (
+	trees    = []string{journal, "jnserver/extension", quorum, fsck, backup, diagnose, remedy, change, authorize, ldapgroups}
+	flatDirs = []string{storage, admin, security}
+)
 
 var parts = []part{
 	{dir: journal, testedIn: []string{journal, adopt, repair, whole}, statements: true},
-	{dir: storage, testedIn: []string{storage, journal, fetch, adopt, formatcopy, fulldisk, offline, extensions, repair, whole}, statements: true},
-	{dir: fetch, testedIn: []string{fetch, adopt, offline, extensions, repair, whole}},
-	{dir: formatcopy, testedIn: []string{formatcopy, extensions, repair, whole}},
+	{dir: storage, testedIn: []string{storage, journal, fetch, adopt, formatcopy, fulldisk, offline, repair, whole}, statements: true},
+	{dir: fetch, testedIn: []string{fetch, adopt, offline, repair, whole}},
+	{dir: formatcopy, testedIn: []string{formatcopy, repair, whole}},
 	{dir: fulldisk, testedIn: []string{fulldisk, repair, whole}},
-	{dir: adopt, testedIn: []string{adopt, extensions, repair, whole, fsck}},
+	{dir: adopt, testedIn: []string{adopt, repair, whole, fsck}},
 	{dir: repair, testedIn: []string{repair, whole}},
 	{dir: offline, testedIn: []string{offline, formatcopy, fsck}},
 	{dir: quorum, testedIn: []string{quorum}},
-	{dir: copyset, testedIn: []string{repair, whole}},
 	{dir: fsck, testedIn: []string{fsck}},
 	{dir: admin, testedIn: []string{admin, status, diagnose, remedy}},
 	{dir: diagnose, testedIn: []string{diagnose, remedy}},
 	{dir: remedy, testedIn: []string{remedy}},
 	{dir: change, testedIn: []string{change}},
 	{dir: backup, testedIn: []string{backup}},
-	{dir: authorize, testedIn: []string{authorize, access}, statements: true, keepsCalls: true},
-	{dir: access, testedIn: []string{access, "internal/daemon"}, statements: true, keepsCalls: true},
-	{dir: ldapgroups, testedIn: []string{ldapgroups, access}, statements: true, keepsCalls: true},
+	{dir: authorize, testedIn: []string{authorize, security}, statements: true, keepsCalls: true},
+	{dir: security, testedIn: []string{security, "internal/daemon"}, statements: true, keepsCalls: true},
+	{dir: ldapgroups, testedIn: []string{ldapgroups, security}, statements: true, keepsCalls: true},
 }
 
 // findAll returns all mutants, and the set of names in equivalent.txt.
@@ -100,11 +102,15 @@ func filesToMutate() (files []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	adminFiles, err := filepath.Glob(admin + "/*.go") // Only some of its subdirectories are roots.
-	if err != nil {
-		return nil, err
+	roots := slices.Clone(trees)
+	for _, dir := range flatDirs {
+		own, err := filepath.Glob(dir + "/*.go")
+		if err != nil {
+			return nil, err
+		}
+		roots = append(roots, own...)
 	}
-	for _, root := range slices.Concat(roots, adminFiles) {
+	for _, root := range roots {
 		err := filepath.WalkDir(root, func(name string, e fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
