@@ -15,6 +15,9 @@
 // The core imports no extension. It calls them through storage.Extensions and journal.Extensions, and they call the core
 // through storage.Access and journal.Access.
 //
+// The other packages below jnserver are health, which declares what a node reports about itself; editscache, which keeps recent
+// edits in memory; and peers, quorum and syncer, which query the other nodes, interpret their responses, and fetch segments.
+//
 // In this package, the "writer" is the active NameNode, and a "gojn process" is a gojn JournalNode or one of gojn's
 // administrative commands. A journal is "named" if it appears in dfs.namenode.shared.edits.dir.
 //

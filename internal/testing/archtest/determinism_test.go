@@ -11,8 +11,8 @@ import (
 
 // deterministic lists the packages that must use an injected clock and file system and must start no goroutines. The
 // simulations rely on this.
-var deterministic = []string{"gojn/storage", "gojn/jnserver/journal", "gojn/storage/editlog", "gojn/jnserver/extension/fulldisk", "gojn/storage/smallfile",
-	"gojn/jnserver"}
+var deterministic = []string{"gojn/storage", "gojn/jnserver/journal", "gojn/storage/editlog", "gojn/storage/smallfile", "gojn/jnserver",
+	"gojn/jnserver/health", "gojn/jnserver/quorum"}
 
 // nondeterministic lists the packages that deterministic code must not import at all, because they bypass the injected
 // dependencies.
@@ -24,7 +24,7 @@ var nondeterministic = []string{"crypto/rand", "golang.org/x/sync/errgroup", "go
 // add.
 var deterministicNames = map[string][]string{
 	"time": {"Time", "Duration", "Nanosecond", "Microsecond", "Millisecond", "Second", "Minute", "Hour", "UTC", "Unix",
-		"UnixMilli", "RFC3339", "RFC3339Nano"},
+		"UnixMilli", "DateTime", "RFC3339", "RFC3339Nano"},
 	"os": {"O_RDONLY", "O_WRONLY", "O_RDWR", "O_APPEND", "O_CREATE", "O_EXCL", "O_SYNC", "O_TRUNC", "File", "FileInfo",
 		"FileMode", "ModePerm", "ModeSticky", "ErrClosed", "ErrExist", "ErrNotExist", "ErrPermission", "ErrDeadlineExceeded",
 		"IsExist", "IsNotExist", "IsPermission", "PathError", "LinkError", "SyscallError", "Getpid", "Hostname"},

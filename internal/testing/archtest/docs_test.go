@@ -36,7 +36,7 @@ var (
 	link          = regexp.MustCompile(`\]\(([\w./-]*)(?:#([^)\s]+))?\)`)
 	heading       = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	nonAnchorChar = regexp.MustCompile(`[^\w -]`)
-	sourcePath    = regexp.MustCompile("`((?:cmd|internal|jnserver|storage|servlet|syncer|hadooprpc|qjournalpb|scripts|packaging|\\w+-tests)/[\\w./-]+)`")
+	sourcePath    = regexp.MustCompile("`((?:cmd|internal|jnserver|storage|servlet|hadooprpc|qjournalpb|scripts|packaging|\\w+-tests)/[\\w./-]+)`")
 	testName      = regexp.MustCompile("`(Test[A-Z]\\w+)`")
 )
 
