@@ -4,9 +4,9 @@ import (
 	"errors"
 	"os"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 )
 

@@ -16,12 +16,12 @@ import (
 
 	"google.golang.org/protobuf/encoding/protodelim"
 
-	"gojn/internal/testing/frame"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/qjournalpb"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"syscall"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 )
 

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/testing/frame"
 	jt "gojn/jnserver/journal/journaltest"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs/memfs"
 )
 

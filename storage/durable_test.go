@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/testing/frame"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	st "gojn/storage/storagetest"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )

@@ -70,16 +70,13 @@ type SegmentWriter struct {
 	synced   atomic.Int64
 }
 
-// CreateSegment creates <dir>/edits_inprogress_<first> with a header of the given layout version and padding up to 1 MiB. The file and its
+// createSegment creates <dir>/edits_inprogress_<first> with a header of the given layout version and padding up to 1 MiB. The file and its
 // name are durable when it returns. An existing file of that name is removed first, not truncated: it may be hard-linked into previous/ or
 // be open for a reader. After an error the new file is removed if possible.
 //
 // With syncedWrites (Hadoop's dfs.namenode.edits.noeditlogchannelflush) each Append is durable when it returns and Sync
 // does nothing.
-func CreateSegment(fsys vfs.FS, dir string, first TxID, layout int32, syncedWrites bool) (*SegmentWriter, error) {
-	return createSegment(fsys, nil, nil, dir, first, firstBlock(layout), syncedWrites)
-}
-
+//
 // createSegment is like CreateSegment, but renames the prepared file next into place if that file is ready. next must be nil if a file with
 // the segment's name exists.
 func createSegment(fsys vfs.FS, a alterer, next *preparedFile, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {

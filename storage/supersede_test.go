@@ -9,10 +9,10 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	st "gojn/storage/storagetest"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs/memfs"
 )
 

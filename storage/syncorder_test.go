@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage"
 	st "gojn/storage/storagetest"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestOrderOfSyncs: a file is synced before it is renamed into place, and its directory is synced afterward.

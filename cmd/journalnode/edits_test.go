@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestEditsPathMatchesLiterally: a value of --path matches both literally and with its backslash escapes removed, but

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestEditsProgress: dump and stats show their progress only on a terminal, and erase it before they print anything else.

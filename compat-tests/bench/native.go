@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // nativePrefix is the name prefix of the scenarios in which the native client writes to one node.

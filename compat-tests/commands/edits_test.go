@@ -17,7 +17,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 var recordEdits = flag.Bool("edits.record", false, "replace the recordings of internal/admin/editops")

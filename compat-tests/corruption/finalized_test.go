@@ -16,7 +16,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // writeThreeSegments writes and finalizes 1-10, 11-20 and 21-30.

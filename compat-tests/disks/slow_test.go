@@ -24,8 +24,8 @@ import (
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/slowdisk"
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestDisks_SlowFlushes: a NameNode takes over, writes and rolls while each flush of the device takes 3 seconds on two

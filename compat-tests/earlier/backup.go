@@ -8,8 +8,8 @@ import (
 	"net/http/httptest"
 
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage/storagetest/frame"
 )
 
 // writeBackup has the binary back up a journal twice into the directory target. The result has the segments 1-3 and 4-6, fsimages

@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
+	"gojn/storage/storagetest/frame"
 )
 
 const (

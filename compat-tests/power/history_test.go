@@ -9,8 +9,8 @@ import (
 
 	"gojn/compat-tests/internal/slowdisk"
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage/storagetest/frame"
 )
 
 // ackedState is the state that one node has acknowledged and must therefore retain.

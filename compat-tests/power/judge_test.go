@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // faults holds the first violation of each kind found after one power cut.

@@ -15,7 +15,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/oracle"
 	"gojn/compat-tests/internal/scenarios"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestSync_DamagedSegments: a corrupt segment is replaced with a peer's copy that has the same transactions. If an

@@ -19,7 +19,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/isolated"
 	"gojn/compat-tests/internal/nodeset"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // oversizedSegmentBytes is a segment size that exceeds the socket buffers, so that a paused reader blocks the node's

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/testing/frame"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // op returns an encoded operation with an n-byte body whose contents depend on seed.

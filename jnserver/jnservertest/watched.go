@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/testing/frame"
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fetch"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs/memfs"
 )
 

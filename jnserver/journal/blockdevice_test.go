@@ -6,11 +6,11 @@ import (
 	"os"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/vfstest"
 )

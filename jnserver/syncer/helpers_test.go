@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/testing/frame"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/peers"
@@ -25,6 +24,7 @@ import (
 	"gojn/jnserver/syncer"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs/memfs"
 )
 

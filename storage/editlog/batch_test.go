@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // batch returns count frames of varying length, with consecutive txids starting at first.

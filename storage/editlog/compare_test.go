@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // makeFrames returns valid frames for txids first through last. Each body contains its txid.

@@ -8,8 +8,8 @@ import (
 	"hash/crc32"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestAppendHeader: a header consists of the layout version and empty layout flags.

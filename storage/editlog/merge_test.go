@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestMerge: a hole is filled from a copy known to hold the same edits. Any other copy may supply only a frame that

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // readAll reads file with a Reader and returns a space-separated list of the txids and damaged regions that it finds.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestScanHeader: a missing header means a segment without transactions; an old layout is an error.

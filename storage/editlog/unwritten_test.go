@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 func readCopy(t testing.TB, b []byte, first editlog.TxID) *editlog.Copy {

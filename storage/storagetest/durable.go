@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs/memfs"
 )
 

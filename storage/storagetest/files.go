@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"gojn/internal/testing/errtest"
-	"gojn/internal/testing/frame"
 	"gojn/storage"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )

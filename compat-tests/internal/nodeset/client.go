@@ -8,7 +8,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // These are the protocols of a JournalNode.

@@ -11,7 +11,7 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/wire"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // A BareQuorum is a set of JournalNodes without NameNodes. Writers implemented in Go take their place.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/internal/oracle"
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // mkdir returns an encoded OP_MKDIR transaction.

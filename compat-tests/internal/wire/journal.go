@@ -3,7 +3,7 @@ package wire
 import (
 	"encoding/binary"
 
-	"gojn/internal/testing/frame"
+	"gojn/storage/storagetest/frame"
 )
 
 // A Namespace holds the fields of a NameNode's NamespaceInfo.

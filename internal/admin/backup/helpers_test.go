@@ -16,10 +16,10 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"gojn/internal/admin/editops"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 func bigEndian(v any) string {

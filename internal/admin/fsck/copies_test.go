@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestCompareSources_UnreadableCopy: an unreadable copy neither proves a shared history nor hides a later conflict.

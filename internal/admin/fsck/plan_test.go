@@ -22,11 +22,11 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver/peers"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )

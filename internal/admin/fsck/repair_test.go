@@ -12,10 +12,10 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/base/shell"
-	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 )
 

@@ -15,9 +15,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
-	"gojn/internal/testing/frame"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
+	"gojn/storage/storagetest/frame"
 )
 
 // LayoutVersion is the NameNode layout version that Client uses.

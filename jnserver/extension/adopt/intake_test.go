@@ -5,11 +5,11 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/testing/frame"
 	"gojn/jnserver/extension/adopt"
 	"gojn/jnserver/jnservertest"
 	"gojn/storage"
 	st "gojn/storage/storagetest"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs/memfs"
 )
 

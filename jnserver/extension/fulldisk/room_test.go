@@ -12,12 +12,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/testing/frame"
 	"gojn/jnserver"
 	"gojn/jnserver/extension/fulldisk"
 	"gojn/jnserver/jnservertest"
 	"gojn/storage"
 	st "gojn/storage/storagetest"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 	"gojn/storage/vfs/vfstest"

@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/testing/frame"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
 )
