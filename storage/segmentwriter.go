@@ -77,8 +77,7 @@ type SegmentWriter struct {
 // With syncedWrites (Hadoop's dfs.namenode.edits.noeditlogchannelflush) each Append is durable when it returns and Sync
 // does nothing.
 //
-// createSegment is like CreateSegment, but renames the prepared file next into place if that file is ready. next must be nil if a file with
-// the segment's name exists.
+// The prepared file next is renamed into place if it is ready. next must be nil if a file with the segment's name exists.
 func createSegment(fsys vfs.FS, a alterer, next *preparedFile, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {
 	path := dir + "/" + InProgressName(first)
 	flag, prepared := os.O_RDWR, next != nil && next.moveTo(path, block)

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/testing/errtest"
 	"gojn/storage"
 	"gojn/storage/storagetest/frame"
 	"gojn/storage/vfs"
@@ -82,8 +81,13 @@ func FailingAt(mem *memfs.Mem, kind, base string) (fsys vfs.FS, failing *bool) {
 	}), failing
 }
 
-// Must ends the test if its error is not nil.
-var Must = errtest.Must
+// Must ends the test if err is not nil.
+func Must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // SegmentNames returns the file names of the segments in d's index.
 func SegmentNames(d *storage.Dir) []string {
