@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gojn/storage/editlog"
+	"gojn/storage/prealloc"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
@@ -26,8 +27,8 @@ type Options struct {
 	// MiB is used. The simulation sets a smaller value in order to run fast.
 	Padding int
 	// GrowAhead is called once for each new segment, and returns a fraction in [0, 1). The file grows when its remaining padding is less
-	// than that fraction of a step. The nodes of a journal should use different fractions; see growth.go. If GrowAhead is nil, the fraction
-	// is 0.
+	// than that fraction of a step. The nodes of a journal should use different fractions; see package prealloc. If GrowAhead is nil, the
+	// fraction is 0.
 	GrowAhead func() float64
 	// Altered, if set, is called after each Alteration. It must be quick, and may be called from any goroutine.
 	Altered func(Alteration)
@@ -39,7 +40,7 @@ func (o Options) padding() int {
 	if o.Padding <= 0 {
 		return editlog.PreallocateSize
 	}
-	return min(max(o.Padding, SmallBlock), editlog.PreallocateSize)
+	return min(max(o.Padding, prealloc.SmallBlock), editlog.PreallocateSize)
 }
 
 // State is the state of a journal's directory as this process sees it (Java Storage.StorageState, after recovery).

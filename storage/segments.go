@@ -7,6 +7,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/storage/editlog"
+	"gojn/storage/prealloc"
 )
 
 // This file changes single segments of current/. A rename is durable when its method returns, except a rename to .empty. After a failed
@@ -89,7 +90,8 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 		})
 		if err == nil {
 			d.urgent = false
-			w.room, w.spare, w.growth = d.add.Room.BeforeEdits, d.add.Room.Spare, d.o.growth(w.size)
+			w.room, w.spare = d.add.Room.BeforeEdits, d.add.Room.Spare
+			w.growth = prealloc.New(w.size, int64(d.o.padding()), d.o.GrowAhead)
 			d.statuses.Store(name, w.status) // before readers can find the segment in the index
 		}
 		return err
@@ -195,7 +197,7 @@ func (d *Dir) cutPadding(s Segment, scan editlog.Scan) {
 	if err != nil {
 		return
 	}
-	if end := roundUp(scan.EndOffset, diskBlock); end < size {
+	if end := (scan.EndOffset + diskBlock - 1) / diskBlock * diskBlock; end < size {
 		_ = d.alter(OnProof("the disk is nearly full, so the preallocated padding was removed"), cutting(f, end))
 	}
 	_ = f.Close()

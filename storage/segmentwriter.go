@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"gojn/storage/editlog"
+	"gojn/storage/prealloc"
 	"gojn/storage/vfs"
 )
 
@@ -46,7 +47,7 @@ var ErrSegmentFailed = errors.New("an earlier operation on this segment failed")
 var ErrSyncFailed = errors.New("the segment could not be synced")
 
 // SegmentWriter appends to the in-progress segment (Java namenode.EditLogFileOutputStream). Like Java's file, its file always consists of a
-// header, records and 0xFF padding. But the file grows at other offsets (see growth.go), and starts smaller on a full disk.
+// header, records and 0xFF padding. But the file grows at other offsets (see package prealloc), and starts smaller on a full disk.
 //
 // After an error of Append or Sync the SegmentWriter has failed for good: a repeated fsync may report success for pages that the kernel
 // could not write, and no transaction after a torn batch can be read. Only Close and Abort still have an effect. After a failed Append they
@@ -59,7 +60,7 @@ type SegmentWriter struct {
 	first    TxID
 	syncless bool  // the file is open with O_DSYNC
 	size     int64 // of the file, padding included
-	growth   growth
+	growth   prealloc.Policy
 	failed   error // the error of the failed write or sync; see fail
 	unsynced bool  // a sync has failed
 	closed   bool
@@ -100,7 +101,8 @@ func createSegment(fsys vfs.FS, a alterer, next *preparedFile, dir string, first
 	if err != nil {
 		return nil, err
 	}
-	w := &SegmentWriter{alterer: a, file: file, first: first, syncless: syncedWrites, growth: growth{unit: minStep}, status: new(fileStatus)}
+	w := &SegmentWriter{alterer: a, file: file, first: first, syncless: syncedWrites, status: new(fileStatus)}
+	w.growth = prealloc.New(0, editlog.PreallocateSize, nil)
 	w.status.verified.Store(true)
 	w.status.visible.Store(editlog.HeaderLen)
 	if err := w.begin(fsys, dir, block, prepared); err != nil {
@@ -160,18 +162,18 @@ func (w *SegmentWriter) Append(records []byte) error {
 // grow makes the file long enough for a batch that ends at the offset end. If the disk has no room to grow ahead of need, the file grows
 // only as far as the batch requires.
 func (w *SegmentWriter) grow(batch, end int64) error {
-	wanted := w.growth.wanted(batch, end)
-	if w.size >= wanted || w.size >= end && w.growth.ahead == 0 {
+	wanted := w.growth.Wanted(batch, end)
+	if w.size >= wanted || w.size >= end && !w.growth.GrowsAhead() {
 		return nil
 	}
-	if wanted > w.growth.needed(end) || w.size >= end {
+	if wanted > w.growth.Needed(end) || w.size >= end {
 		if err := w.pad(wanted); !vfs.NoSpace(err) {
 			return err
 		}
-		w.growth.frugal()
+		w.growth.BeFrugal()
 	}
 	for w.size < end {
-		if err := w.pad(w.growth.needed(end)); err != nil && (!vfs.NoSpace(err) || w.spare == nil || !w.spare()) {
+		if err := w.pad(w.growth.Needed(end)); err != nil && (!vfs.NoSpace(err) || w.spare == nil || !w.spare()) {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/prealloc"
 	st "gojn/storage/storagetest"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
@@ -412,10 +413,10 @@ func TestSegmentStopsGrowingAhead(t *testing.T) {
 	d := spyOnFormatted(t)
 	w := st.StartSegment(t, d.Dir, 10)
 	st.LimitFreeSpace(d.disk.Mem, 0, 100)
-	st.Must(t, w.Append(make([]byte, storage.SmallBlock*3/4)))
+	st.Must(t, w.Append(make([]byte, prealloc.SmallBlock*3/4)))
 	st.RemoveSpaceLimit(d.disk.Mem)
 	st.Must(t, errors.Join(w.Append([]byte("batch")), w.Abort()))
-	if n := len(d.disk.Read(st.InProgress(10))); n != storage.SmallBlock {
+	if n := len(d.disk.Read(st.InProgress(10))); n != prealloc.SmallBlock {
 		t.Errorf("the file has grown to %d bytes", n)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"gojn/storage"
+	"gojn/storage/prealloc"
 	st "gojn/storage/storagetest"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/memfs"
@@ -65,7 +66,7 @@ func openSpied(t *testing.T, disk *st.Disk, change ...func(*storage.Options)) *s
 		return d.hook(op)
 	})
 	d.options = st.Options(d.added.FS)
-	d.options.Padding = storage.SmallBlock
+	d.options.Padding = prealloc.SmallBlock
 	d.options.Add = func(storage.Access) storage.Extensions {
 		return storage.Extensions{Room: &d.added, Copies: &d.added, PutIn: &d.added.putIn}
 	}

@@ -12,7 +12,7 @@ import (
 // deterministic lists the packages that must use an injected clock and file system and must start no goroutines. The
 // simulations rely on this.
 var deterministic = []string{"gojn/storage", "gojn/jnserver/journal", "gojn/storage/editlog", "gojn/storage/smallfile", "gojn/jnserver",
-	"gojn/jnserver/health", "gojn/jnserver/quorum"}
+	"gojn/storage/prealloc", "gojn/jnserver/health", "gojn/jnserver/quorum"}
 
 // nondeterministic lists the packages that deterministic code must not import at all, because they bypass the injected
 // dependencies.

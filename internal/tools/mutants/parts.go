@@ -30,6 +30,7 @@ const (
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
 	change               = "internal/admin/change"
 	journal, storage     = "jnserver/journal", "storage"
+	prealloc             = "storage/prealloc"
 	fetch, adopt         = "jnserver/extension/fetch", "jnserver/extension/adopt"
 	formatcopy, fulldisk = "jnserver/extension/formatcopy", "jnserver/extension/fulldisk"
 	offline, repair      = "jnserver/extension/offline", "jnserver/extension/repair"
@@ -42,13 +43,14 @@ const (
 // Every non-test Go file in these directories is mutated unless exempt.txt lists it, so that a new file or package cannot be
 // overlooked. That includes the subdirectories of trees, but not those of flatDirs.
 var (
-	trees    = []string{journal, "jnserver/extension", quorum, fsck, backup, diagnose, remedy, change, authorize, ldapgroups}
+	trees    = []string{journal, prealloc, "jnserver/extension", quorum, fsck, backup, diagnose, remedy, change, authorize, ldapgroups}
 	flatDirs = []string{storage, admin, security}
 )
 
 var parts = []part{
 	{dir: journal, testedIn: []string{journal, adopt, repair, whole}, statements: true},
 	{dir: storage, testedIn: []string{storage, journal, fetch, adopt, formatcopy, fulldisk, offline, repair, whole}, statements: true},
+	{dir: prealloc, testedIn: []string{storage, fulldisk}, statements: true},
 	{dir: fetch, testedIn: []string{fetch, adopt, offline, repair, whole}},
 	{dir: formatcopy, testedIn: []string{formatcopy, repair, whole}},
 	{dir: fulldisk, testedIn: []string{fulldisk, repair, whole}},

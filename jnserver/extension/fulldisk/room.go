@@ -7,7 +7,7 @@
 //
 //   - A roll requires a full reserve and takes no space from it. Only an urgent segment may use the
 //     reserve: a NameNode's first segment, or the one that saveNamespace starts (see storage.Room).
-//   - If there is no space to preallocate 1 MiB, a segment starts with storage.SmallBlock bytes,
+//   - If there is no space to preallocate 1 MiB, a segment starts with prealloc.SmallBlock bytes,
 //     which limits the cost of each further failover. It grows only once the reserve is full again.
 //   - A recovery's download may use the reserve, but not for padding.
 //   - Segments that a recovery finalizes or sets aside have their padding truncated.
@@ -20,6 +20,7 @@ import (
 	"fmt"
 
 	"gojn/storage"
+	"gojn/storage/prealloc"
 	"gojn/storage/vfs"
 )
 
@@ -83,8 +84,8 @@ func (r *Room) CreateSegment(urgent bool, size int, create func(size int) error)
 		switch {
 		case vfs.NoSpace(err) && r.Spare():
 		// Retry with the same size.
-		case vfs.NoSpace(err) && size > storage.SmallBlock:
-			size = storage.SmallBlock
+		case vfs.NoSpace(err) && size > prealloc.SmallBlock:
+			size = prealloc.SmallBlock
 		case !urgent || !r.reserve.FreeSpaceForSegment(err):
 			return err
 		}

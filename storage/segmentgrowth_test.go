@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gojn/storage"
+	"gojn/storage/prealloc"
 	st "gojn/storage/storagetest"
 )
 
@@ -63,7 +64,7 @@ func TestPreallocationEdgeCases(t *testing.T) {
 		"sixteen batches in a step": {0, 0, steady, 1280 << 10},
 		"a fraction of 1":           {1, 0, steady, 1280 << 10},
 		"three batches in a step":   {0, 0, []int{(1 << 20) / 3 * 8}, 3 << 20},
-		"a full disk":               {0, storage.SmallBlock, []int{200_000}, 256 << 10},
+		"a full disk":               {0, prealloc.SmallBlock, []int{200_000}, 256 << 10},
 	} {
 		d := openSpied(t, st.Formatted(t), func(o *storage.Options) { o.Padding, o.GrowAhead = 0, func() float64 { return c.ahead } })
 		d.added.firstBlock = c.firstBlock
