@@ -38,7 +38,9 @@ func (w *fixture) wantRestored(to, imageName, image string, first storage.TxID, 
 	w.Helper()
 	plan := errtest.Value(w.plan(to))(w)
 	nodetest.Must(w, plan.Write(w.Context(), noProgress))
-	read := func(name string) []byte { return errtest.Value(os.ReadFile(filepath.Join(plan.Dir, "current", name)))(w) }
+	read := func(name string) []byte {
+		return errtest.Value(os.ReadFile(filepath.Join(plan.Dir, "current", name)))(w)
+	}
 	if got := read(imageName); string(got) != image {
 		w.Errorf("%s has %q", imageName, got)
 	}
