@@ -18,6 +18,7 @@ import (
 	"gojn/internal/admin/fsck"
 	"gojn/internal/admin/join"
 	"gojn/internal/admin/remedy"
+	"gojn/internal/admin/restart"
 	"gojn/internal/admin/status"
 	"gojn/internal/admin/undo"
 	"gojn/sim-tests/history"
@@ -240,7 +241,7 @@ func (o *outage) awaitSafe(n *node) error {
 		if err != nil {
 			return err
 		}
-		answers, err := diagnose.SafeToRestart([]diagnose.Diagnosis{s.Diagnosis}, address(n.host(), rpcPort).String())
+		answers, err := restart.CheckNamed([]diagnose.Diagnosis{s.Diagnosis}, address(n.host(), rpcPort).String())
 		if err != nil || answers[0].Safe {
 			return err
 		}

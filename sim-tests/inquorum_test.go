@@ -3,7 +3,7 @@ package simtests
 import (
 	"time"
 
-	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/restart"
 	"gojn/internal/admin/status"
 	"gojn/sim-tests/history"
 )
@@ -84,7 +84,7 @@ func (w *world) safeToRestart(n *node) bool {
 	if err != nil {
 		return false
 	}
-	answers, err := diagnose.SafeToRestart(journals, address(n.id, rpcPort).String())
+	answers, err := restart.CheckNamed(journals, address(n.id, rpcPort).String())
 	w.trace("  safe-to-restart: %v %v", answers, err)
 	return err == nil && answers[0].Safe
 }

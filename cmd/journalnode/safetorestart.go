@@ -11,6 +11,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/restart"
 	"gojn/internal/admin/status"
 )
 
@@ -80,7 +81,7 @@ func safeToRestart(t *tool) error {
 	roller := status.NewRoller(cluster, t.notef)
 	var lastNote time.Time
 	for {
-		journals, list, err := status.DecideRestart(t.ctx, cluster, func(all []diagnose.Diagnosis) ([]diagnose.Restart, error) {
+		journals, list, err := status.DecideRestart(t.ctx, cluster, func(all []diagnose.Diagnosis) ([]restart.Verdict, error) {
 			return decideRestart(t, cluster, all)
 		})
 		if err != nil {
@@ -109,22 +110,22 @@ func safeToRestart(t *tool) error {
 }
 
 // journalsBlockingRestart filters journals in place, keeping those for which list reports that a restart is unsafe.
-func journalsBlockingRestart(journals []diagnose.Diagnosis, list []diagnose.Restart) []diagnose.Diagnosis {
+func journalsBlockingRestart(journals []diagnose.Diagnosis, list []restart.Verdict) []diagnose.Diagnosis {
 	return slices.DeleteFunc(journals, func(s diagnose.Diagnosis) bool {
-		return !slices.ContainsFunc(list, func(r diagnose.Restart) bool { return r.Journal == s.Journal && !r.Safe })
+		return !slices.ContainsFunc(list, func(r restart.Verdict) bool { return r.Journal == s.Journal && !r.Safe })
 	})
 }
 
-func decideRestart(t *tool, cluster *admin.Cluster, journals []diagnose.Diagnosis) ([]diagnose.Restart, error) {
+func decideRestart(t *tool, cluster *admin.Cluster, journals []diagnose.Diagnosis) ([]restart.Verdict, error) {
 	if t.Bool("self") {
 		return status.SafeToRestartSelf(t.ctx, cluster, journals)
 	}
-	return diagnose.SafeToRestart(journals, strings.Join(t.positional, ""))
+	return restart.CheckNamed(journals, strings.Join(t.positional, ""))
 }
 
 // printRestartVerdicts prints the verdict for every journal if the restart is safe, and otherwise only for the journals
 // that make it unsafe. Unsafe verdicts must come first in list.
-func printRestartVerdicts(t *tool, list []diagnose.Restart) {
+func printRestartVerdicts(t *tool, list []restart.Verdict) {
 	for _, r := range list {
 		if list[0].Safe {
 			t.linef("yes: %s: %s; %s may be restarted", r.Journal, r.Reason, cmp.Or(strings.Join(r.Nodes, " and "), "any one node"))

@@ -5,6 +5,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/restart"
 	"gojn/internal/fault"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
@@ -81,7 +82,7 @@ func (g guide) isNode(peer peers.Peer) func(diagnose.Node) bool {
 func (g guide) checkStop(peer peers.Peer) Advice {
 	for _, other := range g.all() {
 		d := other.diagnosis()
-		if verdict := d.CheckRestart(g.isNode(peer)); d.Count(g.isNode(peer)) > 0 && !verdict.Safe {
+		if verdict := restart.Check(d, g.isNode(peer)); d.Count(g.isNode(peer)) > 0 && !verdict.Safe {
 			needed := without(other.nodesInUse(), []peers.Peer{peer})
 			advice := firstOf(other.bringIntoQuorum(needed), other.deferToStatus(peer.String()+" cannot stop: "+verdict.Reason))
 			advice.Journal = other.ID
@@ -89,7 +90,7 @@ func (g guide) checkStop(peer peers.Peer) Advice {
 		}
 	}
 	for _, d := range g.facts.Others {
-		if verdict := d.CheckRestart(g.isNode(peer)); d.Count(g.isNode(peer)) > 0 && !verdict.Safe {
+		if verdict := restart.Check(d, g.isNode(peer)); d.Count(g.isNode(peer)) > 0 && !verdict.Safe {
 			return deferTo("journalnode status", "journal "+d.Journal+" cannot spare "+peer.String()+": "+verdict.Reason)
 		}
 	}

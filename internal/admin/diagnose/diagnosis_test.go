@@ -61,29 +61,6 @@ func TestDiagnosisUsesBothPolls(t *testing.T) {
 	}
 }
 
-// TestWriterIsGone: a journal is idle despite its in-progress segments if every NameNode is known to be down or standby and no node is
-// still receiving edits.
-func TestWriterIsGone(t *testing.T) {
-	restarted, busy := admintest.Working(3), admintest.Working(3)
-	restarted.Nodes[0].Writing = admin.WritingNo
-	busy.Nodes[0].Writing, busy.Nodes[1].Last = admin.WritingNo, 16
-	for name, c := range map[string]struct {
-		status Diagnosis
-		gone   bool
-	}{
-		"down":          {diagnose(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeStandby)...), true},
-		"idle":          {diagnose(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeActive, admin.NameNodeDown)...), false},
-		"not known":     {diagnose(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeUnknown, admin.NameNodeDown)...), false},
-		"not named":     {diagnose(restarted, restarted), false},
-		"one writes on": {diagnose(restarted, busy, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeDown)...), false},
-	} {
-		list, err := SafeToRestart([]Diagnosis{c.status}, "jn2")
-		if err != nil || c.status.Idle != c.gone || list[0].Safe != c.gone {
-			t.Errorf("%s: idle %t, %+v, %v", name, c.status.Idle, list, err)
-		}
-	}
-}
-
 func TestRecentDiscardIsMentioned(t *testing.T) {
 	for _, c := range []struct {
 		last      storage.TxID

@@ -117,7 +117,7 @@ func findScarceSegment(d Diagnosis) []Finding {
 		return nil
 	}
 	for _, segment := range d.Polls.Now.Segments() {
-		lacking := d.Select(func(n Node) bool { return n.lacks(segment) })
+		lacking := d.Select(func(n Node) bool { return n.Lacks(segment) })
 		if len(lacking) >= d.Majority {
 			return Finding{Nodes: lacking}.describe(
 				"most nodes lack txids %s: a NameNode that has not read them may find a gap in the edit log", segment)
@@ -126,8 +126,8 @@ func findScarceSegment(d Diagnosis) []Finding {
 	return nil
 }
 
-// lacks reports whether the whole segment lies in the node's gaps.
-func (n Node) lacks(segment storage.Range) bool { return len(segment.Without(n.Gaps)) == 0 }
+// Lacks reports whether the whole segment lies in the node's gaps.
+func (n Node) Lacks(segment storage.Range) bool { return len(segment.Without(n.Gaps)) == 0 }
 
 // findHoleWithoutImage finds holes that no known fsimage covers. Their edits may exist only in the active NameNode's memory.
 func findHoleWithoutImage(d Diagnosis) []Finding {

@@ -74,7 +74,7 @@ func findActiveAhead(d Diagnosis) []Finding {
 func (d Diagnosis) isAheadOfJournal(n admin.NameNode) bool {
 	hasUnfinishedSegment := func(node Node) bool { return node.Segment > 0 }
 	switch {
-	case findSegmentClosed(d) != nil, d.MayBeDeposed(n):
+	case FindSegmentClosed(d) != nil, d.MayBeDeposed(n):
 		return n.LastTxID > d.LastTxID() || d.loss(n).Nodes != nil
 	case n.OwnList != nil: // It may be writing to other nodes.
 		return false
@@ -168,11 +168,11 @@ func (d Diagnosis) wroteLast(n admin.NameNode) bool {
 	return d.mostReport(func(h *health.Journal) bool { return h.LastCall != nil && n.IsAt(h.LastCall.Client) })
 }
 
-// findSegmentClosed finds an active NameNode that has lost its majority because nodes have closed its segment, after a
+// FindSegmentClosed finds an active NameNode that has lost its majority because nodes have closed its segment, after a
 // restart or an error. A node counts only if it still has an in-progress file, or never had that segment. This excludes a
 // NameNode that is saving its namespace, which finalizes its segment first. The finding is marked as transient, because the
 // NameNode may have only just been told to become active.
-func findSegmentClosed(d Diagnosis) []Finding {
+func FindSegmentClosed(d Diagnosis) []Finding {
 	active := d.NameNodesIn(admin.NameNodeActive)
 	if len(active) == 0 {
 		return nil

@@ -71,9 +71,9 @@ func describeList(n admin.NameNode) string {
 		n.OwnList.Addresses)
 }
 
-// lostOwnMajority describes a NameNode that would no longer have a majority of the nodes in its OwnList without the
+// LostOwnMajority describes a NameNode that would no longer have a majority of the nodes in its OwnList without the
 // stopping nodes, or returns "". If stopping is empty, it assumes that one arbitrary node stops.
-func (d Diagnosis) lostOwnMajority(stopping, staying []Node) string {
+func (d Diagnosis) LostOwnMajority(stopping, staying []Node) string {
 	for _, n := range d.WithOtherLists() {
 		before := countUsableNodes(n, d.Nodes)
 		after := countUsableNodes(n, staying)

@@ -106,7 +106,7 @@ var rules = []rule{
 	{cause: UndependableNodes, find: findUndependableNodes},
 	{cause: DeniedSegments, find: findDeniedSegments},
 	{cause: NamespaceConflict, find: findNamespaceConflict},
-	{cause: SegmentClosed, find: findSegmentClosed},
+	{cause: SegmentClosed, find: FindSegmentClosed},
 	{cause: Purged, find: findPurged},
 	{cause: OtherList, find: findOtherLists},
 	{cause: ScarceSegment, find: findScarceSegment, unless: lacksMajority},

@@ -31,32 +31,6 @@ func TestNotes(t *testing.T) {
 	admintest.Compare(t, "testdata/notes.txtar", func(s admintest.Scenario) []string { return Journal(s.Journals[0]).Notes })
 }
 
-// The options of each scenario list the nodes to restart. The option "any" calls SafeToRestart without a node name.
-func TestRestartVerdicts(t *testing.T) {
-	admintest.Compare(t, "testdata/restarts.txtar", func(s admintest.Scenario) []string {
-		var journals []Diagnosis
-		for _, snapshot := range s.Journals {
-			journals = append(journals, Journal(snapshot))
-		}
-		var lines []string
-		for _, name := range s.Options {
-			verdicts, err := SafeToRestart(journals, strings.TrimPrefix(name, "any"))
-			if err != nil {
-				lines = append(lines, err.Error())
-			}
-			for _, r := range verdicts {
-				lines = append(lines, fmt.Sprintf("%s %v safe=%t needed=%t: %s", r.Journal, r.Nodes, r.Safe, r.Needed, r.Reason))
-			}
-		}
-		d := journals[0]
-		leftOut := d.Select(func(n Node) bool { _, out := d.LeftOut()[n.Peer]; return out })
-		if unexamined := d.Unexamined(); len(unexamined) > 0 {
-			lines = append(lines, fmt.Sprint("unexamined: ", unexamined))
-		}
-		return append(lines, fmt.Sprintf("left out: %v, waiting for a roll: %v", Addresses(leftOut), Addresses(d.Select(d.WaitsForRoll))))
-	})
-}
-
 // The tests of package remedy rely on this to reach every cause.
 func TestEachRuleHasAScenario(t *testing.T) {
 	var all []Diagnosis

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/restart"
 	"gojn/internal/base/shell"
 	"gojn/internal/fault"
 	"gojn/storage"
@@ -95,7 +96,7 @@ func (a adviser) checkStop(node diagnose.Node) stopCheck {
 		mayBeUsed := slices.ContainsFunc(matches, diagnose.Node.MayServeWriter)
 		switch {
 		case len(matches) == 0:
-		case d.HasWorkingWriter() && d.CheckRestart(isNode).Safe:
+		case d.HasWorkingWriter() && restart.Check(d, isNode).Safe:
 			check.sparedBy = append(check.sparedBy, d.Journal)
 		case d.HasWorkingWriter() && mayBeUsed:
 			check.neededBy = append(check.neededBy, d)

@@ -8,10 +8,11 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/restart"
 )
 
-// SafeToRestartSelf is like diagnose.SafeToRestart for this machine's node.
-func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnose.Diagnosis) ([]diagnose.Restart, error) {
+// SafeToRestartSelf is like restart.CheckNamed for this machine's node.
+func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnose.Diagnosis) ([]restart.Verdict, error) {
 	var local []admin.Node
 	for _, d := range journals {
 		self, err := c.Self(ctx, d.Polls.Now)
@@ -21,7 +22,7 @@ func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnos
 		local = append(local, self...)
 	}
 	name := fmt.Sprintf("this node, %s,", c.Settings.RPC.Address)
-	verdicts, err := diagnose.SafeWithout(journals, name, func(n diagnose.Node) bool {
+	verdicts, err := restart.CheckSelected(journals, name, func(n diagnose.Node) bool {
 		return slices.ContainsFunc(local, func(self admin.Node) bool { return self.Peer == n.Peer })
 	})
 	if allHostsRemoved(journals) {
@@ -45,8 +46,8 @@ func allHostsRemoved(journals []diagnose.Diagnosis) bool {
 // overrides a safe verdict if a responding node that is to keep running has not listed its journals. That node may be
 // the only one to reveal an active journal that is missing from the site files.
 func DecideRestart(
-	ctx context.Context, c *admin.Cluster, decide func([]diagnose.Diagnosis) ([]diagnose.Restart, error),
-) ([]diagnose.Diagnosis, []diagnose.Restart, error) {
+	ctx context.Context, c *admin.Cluster, decide func([]diagnose.Diagnosis) ([]restart.Verdict, error),
+) ([]diagnose.Diagnosis, []restart.Verdict, error) {
 	for attempt := 1; ; attempt++ {
 		journals, err := DiagnoseAll(ctx, c)
 		if err != nil {
@@ -62,7 +63,7 @@ func DecideRestart(
 			continue
 		}
 		unlisted = slices.DeleteFunc(unlisted, func(node string) bool {
-			return slices.ContainsFunc(verdicts, func(r diagnose.Restart) bool { return slices.Contains(r.Nodes, node) })
+			return slices.ContainsFunc(verdicts, func(r restart.Verdict) bool { return slices.Contains(r.Nodes, node) })
 		})
 		if len(unlisted) > 0 {
 			verdicts[0].Safe = false

@@ -28,7 +28,7 @@ const (
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
 	admin, status        = "internal/admin", "internal/admin/status"
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
-	change               = "internal/admin/change"
+	change, restart      = "internal/admin/change", "internal/admin/restart"
 	journal, storage     = "jnserver/journal", "storage"
 	prealloc             = "storage/prealloc"
 	fetch, adopt         = "jnserver/extension/fetch", "jnserver/extension/adopt"
@@ -43,7 +43,7 @@ const (
 // Every non-test Go file in these directories is mutated unless exempt.txt lists it, so that a new file or package cannot be
 // overlooked. That includes the subdirectories of trees, but not those of flatDirs.
 var (
-	trees    = []string{journal, prealloc, "jnserver/extension", quorum, fsck, backup, diagnose, remedy, change, authorize, ldapgroups}
+	trees    = []string{journal, prealloc, "jnserver/extension", quorum, fsck, backup, diagnose, remedy, change, restart, authorize, ldapgroups}
 	flatDirs = []string{storage, admin, security}
 )
 
@@ -60,7 +60,8 @@ var parts = []part{
 	{dir: quorum, testedIn: []string{quorum}},
 	{dir: fsck, testedIn: []string{fsck}},
 	{dir: admin, testedIn: []string{admin, status, diagnose, remedy}},
-	{dir: diagnose, testedIn: []string{diagnose, remedy}},
+	{dir: diagnose, testedIn: []string{diagnose, remedy, restart}},
+	{dir: restart, testedIn: []string{restart, diagnose, remedy}},
 	{dir: remedy, testedIn: []string{remedy}},
 	{dir: change, testedIn: []string{change}},
 	{dir: backup, testedIn: []string{backup}},

@@ -1,0 +1,17 @@
+package diagnose
+
+import (
+	"testing"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/admintest"
+	"gojn/internal/fault"
+)
+
+func TestJavaNodeWithTwoInProgressSegments(t *testing.T) {
+	q := admintest.Working(3)
+	q.Nodes[2] = admin.Node{Peer: q.Nodes[2].Peer, Address: q.Nodes[2].Address, Reachable: true, Error: "Invalid log manifest", TwoInProgress: true}
+	if s := diagnose(q, q); s.Dependable() != 2 || !s.WaitsForRoll(s.Nodes[0]) || s.Nodes[0].WorstFault().Kind != fault.AwaitsRoll {
+		t.Errorf("%+v", s)
+	}
+}
