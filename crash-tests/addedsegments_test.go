@@ -19,7 +19,7 @@ import (
 
 // intakeFiles is the path prefix of the source files whose syncs TestManuallyAddedSegments covers. The model cannot
 // represent manually added files, because it treats a segment that the journal does not list as a violation.
-const intakeFiles = "extension/adopt/intake"
+const intakeFiles = "adopt/intake"
 
 // An addedSegment is a finalized segment that an operator copies into the journal without syncing it. At that point the
 // journal has the in-progress segments 4-6 and 20-21.

@@ -59,7 +59,7 @@ type skippedSync struct {
 
 // outsideModel lists the path prefixes of source files whose syncs the scenarios need not reach. Other tests cover
 // those syncs.
-var outsideModel = []string{intakeFiles, "extension/formatcopy/", "extension/offline/", "extension/inspect/"}
+var outsideModel = []string{intakeFiles, "formatcopy/", "offline/", "inspect/"}
 
 // checkSyncCoverage checks that the scenarios reached every sync call, except in outsideModel, and that each entry of
 // knownHarmless was reached and is indeed harmless.
