@@ -20,6 +20,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(800)
 	}
+	debug.SetMemoryLimit(2 << 30)
 	os.Exit(m.Run())
 }
 

@@ -18,8 +18,17 @@ verdict() { echo "$passed passed, $failed failed" && [ "$failed" = 0 ]; }
 passed=0 failed=0
 
 # inside runs a command in the container. in_net runs a host program in the container's network namespace.
-inside() { nsenter -t "$leader" -m -u -i -n -p -C -- env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 "$@"; }
-in_net() { nsenter -t "$leader" -n -- "$@"; }
+inside() { is_booted && nsenter -t "$leader" -m -u -i -n -p -C -- env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 "$@"; }
+in_net() { is_booted && nsenter -t "$leader" -n -- "$@"; }
+is_booted() { [ -n "${leader:-}" ] || { echo "no container is running" >&2 && false; }; }
+
+# find_init prints the pid of the container's init, if it runs. The other children of nspawn see the host's files.
+find_init() {
+  local child
+  for child in $(ps -o pid= --ppid "$nspawn"); do
+    if grep -qsE '^NSpid:.*[[:space:]]1$' "/proc/$child/status"; then echo "$child"; fi
+  done
+}
 
 # block <name> [page] prints the named code block of the manual.
 block() {
@@ -202,7 +211,7 @@ boot() {
       return 1
     fi
     sleep 0.2
-    leader=$(ps -o pid= --ppid "$nspawn" | head -n 1 | tr -d ' ') || true # it may have no child yet
+    leader=$(find_init)
     [ -z "$leader" ] || state=$(inside systemctl is-system-running 2>/dev/null || true)
   done
   echo "Debian $1 is up: $(inside systemctl --version | head -n 1)"
@@ -217,7 +226,7 @@ power_off() {
     while kill -0 "$nspawn" 2>/dev/null && [ $SECONDS -lt $end ]; do sleep 0.1; done
     kill -KILL "$nspawn" 2>/dev/null || true
     wait "$nspawn" 2>/dev/null || true
-    nspawn=
+    nspawn='' leader=''
     # shellcheck disable=SC2016 # the inner shell expands the variables
     unshare -m --propagation private bash -c '
       umount -R /sys/fs/cgroup 2>/dev/null

@@ -33,6 +33,7 @@ var (
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(600)
+	debug.SetMemoryLimit(2 << 30)
 	os.Exit(m.Run())
 }
 

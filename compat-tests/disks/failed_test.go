@@ -94,6 +94,7 @@ func newFailingDisk(t *testing.T, name, options string) string {
 // shutDownXFS shuts the file system down, as XFS does when it cannot write its log.
 func shutDownXFS(t *testing.T, disk string) {
 	t.Helper()
+	vfstest.RequireMountPoint(t, disk)
 	const goingDown, noLogFlush = 0x8004587d, 2 // XFS_IOC_GOINGDOWN, XFS_FSOP_GOING_FLAGS_NOLOGFLUSH
 	root := must(os.Open(disk))(t)
 	defer root.Close()
@@ -107,6 +108,7 @@ func shutDownXFS(t *testing.T, disk string) {
 // open for writing.
 func reportErrorToExt4(t *testing.T, disk string) {
 	t.Helper()
+	vfstest.RequireMountPoint(t, disk)
 	var stat unix.Stat_t
 	check(t, unix.Stat(disk, &stat))
 	trigger := fmt.Sprintf("/sys/fs/ext4/%s/trigger_fs_error",

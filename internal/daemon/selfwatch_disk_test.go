@@ -27,6 +27,7 @@ func TestHealthReportsFullOrFrozenFileSystem(t *testing.T) {
 		t.Run(fs.Name, func(t *testing.T) {
 			t.Parallel()
 			dir := vfstest.NewDisk(t, fs).Dir
+			vfstest.RequireMountPoint(t, dir)
 			n := startNodeOn(t, vfs.OS(), nodetest.Loopback(dir))
 			c := writeSegments(t, n)
 			n.awaitProblem(t)

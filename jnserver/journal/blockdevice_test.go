@@ -18,6 +18,9 @@ import (
 // TestBlockDeviceThatRefusesWrites: after a block device has failed writes, recoveries and readers get only edits that are on the device,
 // even if the page cache holds more and a later fsync succeeds. The test needs root and the mkfs commands.
 func TestBlockDeviceThatRefusesWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it injects write errors into the file systems of this machine's kernel: make test-unit runs it")
+	}
 	for i, kind := range vfstest.FileSystems() {
 		if kind.Options == "data=journal" {
 			continue // edits go to the file system's journal first, so the test cannot tell which blocks to fail

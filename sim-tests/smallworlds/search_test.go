@@ -149,6 +149,9 @@ func (x *search) explore(begin situation) (err error) {
 	x.queue, x.from = x.queue[:0], -1
 	x.reach(begin, delivery{})
 	for x.from = 0; x.from < len(x.queue); x.from++ {
+		if x.from%memoryCheckInterval == 0 && liveHeap() > memoryLimit {
+			return errTooLarge
+		}
 		s := x.queue[x.from].situation
 		if s.waiting.kind == 0 {
 			x.checkLiveness(s)

@@ -1,6 +1,7 @@
 package smallworlds
 
 import (
+	"errors"
 	"flag"
 	"slices"
 	"strings"
@@ -289,19 +290,22 @@ func TestSmallWorlds(t *testing.T) {
 	}
 }
 
-// maxStates limits memory use. Once a search has cached this many node states, the remaining rows get a new search,
-// which may revisit some situations.
+// maxStates limits memory use. Once a search has cached this many node states, or half of memoryLimit is in use, the remaining
+// rows get a new search, which may revisit some situations.
 const maxStates = 150_000
 
 func (w *world) explore(t *testing.T, rows []string) {
 	var situations, transitions, steps int
 	for tried := 0; tried < len(rows); {
 		x := newSearch(w)
-		for ; tried < len(rows) && len(x.states) < maxStates; tried++ {
-			if err := x.explore(x.begin(rows[tried])); err != nil {
+		for hasRoom := true; tried < len(rows) && hasRoom; tried++ {
+			if err := x.explore(x.begin(rows[tried])); errors.Is(err, errTooLarge) {
+				t.Fatalf("row %s: %v", rows[tried], err)
+			} else if err != nil {
 				t.Fatalf("a rule is broken: %v\nRepeat it: go test ./sim-tests/smallworlds -run '%s$' -worlds.from '%s'",
 					err, t.Name(), rows[tried])
 			}
+			hasRoom = len(x.states) < maxStates && liveHeap() < memoryLimit/2
 		}
 		x.abortCalls()
 		situations, transitions, steps = situations+len(x.seen), transitions+x.transitions, steps+x.steps

@@ -12,6 +12,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
+	"gojn/storage/vfs/vfstest"
 )
 
 // defaultSize is enough for a test's edits, gojn's reserved space, and file system overhead. It is the smallest size
@@ -64,6 +65,7 @@ func (d *Disk) ballast() string { return filepath.Join(d.Dir, "ballast") }
 // Fill grows the ballast file until the disk is full.
 func (d *Disk) Fill() {
 	d.t.Helper()
+	vfstest.RequireMountPoint(d.t, d.Dir)
 	f := must(os.OpenFile(d.ballast(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600))(d.t)
 	defer func() { check(d.t, f.Close()) }()
 	for size := 1 << 20; size > 0; size /= 4 {
@@ -90,6 +92,7 @@ func (d *Disk) MakeRoom() {
 // cannot be killed.
 func (d *Disk) Freeze() (thaw func()) {
 	d.t.Helper()
+	vfstest.RequireMountPoint(d.t, d.Dir)
 	if out, err := exec.Command("fsfreeze", "--freeze", d.Dir).CombinedOutput(); err != nil {
 		if hadoop.Required() {
 			d.t.Fatalf("no file system can be frozen here: %v: %s", err, out)

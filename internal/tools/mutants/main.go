@@ -4,6 +4,8 @@
 //
 //	go run -C internal/tools ./mutants
 //
+// It needs root.
+//
 // Typical mutation testers recompile a package and run all its tests for each mutant, which would take days. This
 // command compiles all mutants into each test binary, and runs only the tests that reach the mutated statement, fastest
 // first. It does not modify any source file.
@@ -205,7 +207,7 @@ func (r *record) save() error {
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(recordFile), 0o755)
 	}
-	tmp := fmt.Sprint(recordFile, ".", os.Getpid()) // Other parts of make long may run at the same time.
+	tmp := fmt.Sprint(recordFile, ".", os.Getpid()) // Another run may save at the same time.
 	if err == nil {
 		err = os.WriteFile(tmp, data, 0o644)
 	}

@@ -63,6 +63,7 @@ func TestSave(t *testing.T) {
 
 // TestOutcomes: a mutant is killed only if it makes a test fail. A mutant that no test reaches or detects survives.
 func TestOutcomes(t *testing.T) {
+	requireConfinement(t)
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("rules", 0o755); err != nil {
 		t.Fatal(err)

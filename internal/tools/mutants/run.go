@@ -114,7 +114,7 @@ func (t *test) measure(bin string) (err error) {
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
 		return err
 	}
-	if t.CPU, err = t.run(bin, "MUTANTS_REACHED="+file); err != nil {
+	if t.CPU, err = t.run(bin, "MUTANTS_REACHED="+file, file); err != nil {
 		return fmt.Errorf("%s fails without a mutant: %w", t, err)
 	}
 	reached, err := os.ReadFile(file)
@@ -190,11 +190,15 @@ func moveToFront(tests []test, name string) {
 	}
 }
 
+// limits bounds the memory of a test at 4 GB and each of its files at 2 GB.
+const limits = "ulimit -d 4000000 && ulimit -f 4000000 && "
+
 var errTimedOut = errors.New("it does not end")
 
 // run runs the test in a separate process and returns its CPU time. A CPU time limit, which is independent of the
-// machine's load, stops infinite loops. A much longer wall-clock timeout stops tests that block.
-func (t test) run(bin, env string) (time.Duration, error) {
+// machine's load, stops infinite loops. A much longer wall-clock timeout stops tests that block. The test
+// can change only its temporary directory and the given paths.
+func (t test) run(bin, env string, writable ...string) (time.Duration, error) {
 	tmp, err := os.MkdirTemp("", "mutant")
 	if err != nil {
 		return 0, err
@@ -206,10 +210,10 @@ func (t test) run(bin, env string) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute+100*t.CPU)
 	defer cancel()
 	limit := (2*time.Second + 10*t.CPU).Round(time.Second)
-	cmd := exec.CommandContext(ctx, "sh", "-c", fmt.Sprintf(`ulimit -t %d && ulimit -d 4000000 && exec "$@"`, limit/time.Second), "sh",
+	cmd := exec.CommandContext(ctx, "sh", "-c", fmt.Sprintf(limits+`ulimit -t %d && exec "$@"`, limit/time.Second), "sh",
 		testBinary(bin, t.Dir), "-test.short", "-test.failfast", "-test.run", "^"+t.Name+"$")
 	cmd.Dir, cmd.Env, cmd.WaitDelay = t.Dir, append(os.Environ(), env, "TMPDIR="+tmp, "GOMAXPROCS=1"), time.Second
-	out, err := cmd.CombinedOutput()
+	out, err := runConfined(cmd, append(writable, tmp))
 	if cmd.ProcessState == nil {
 		return 0, err
 	}
