@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the README's commands in a clone of the last commit, as an ordinary user of a fresh Debian system with only git,
 # make, sudo and the host's Go. The system has no network, so the host's module cache serves as the module proxy. go.sum
-# still verifies the modules.
+# still verifies the modules. Only with COMPAT_LONG=all does it run `make test` there too.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/booted-debian.sh
@@ -58,6 +58,6 @@ serves 'journalnode --config /etc/hadoop/conf'
 expect "the manual's installation from source" "*$version" as_user "$(block source)"
 expect "leaves nothing of root's in the clone" "" as_user 'find . -user root'
 
-# Tests that need root or other programs must skip themselves here, with a reason. `make long-go` runs them.
-readme 'make test' | sed 's/^=== SKIP:/not on a bare machine:/' || fail "make test"
+# Tests that need root or other programs must skip themselves here, with a reason. The release check runs them on the host instead.
+if [ "${COMPAT_LONG:-}" = all ]; then readme 'make test' | sed 's/^=== SKIP:/not on a bare machine:/' || fail "make test"; fi
 verdict

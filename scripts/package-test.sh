@@ -63,7 +63,6 @@ contents() {
     grep -q "$(git rev-parse HEAD)" "$scratch/$arch/usr/bin/journalnode" || fail "$arch: the binary lacks its commit"
     expect "$arch: the functions that the manual names" "has_list*safe_mode_ends" \
       bash -euc ". '$scratch/$arch$functions' && declare -F has_list safe_mode_ends"
-    expect "$arch: no index of the tests" "" find "$scratch/$arch" -name rules.md
     expect "$arch: no dead link in the manual" "" dead_links "$scratch/$arch/usr/share/doc/gojn"
     expect "$arch: the deb's version" "$old-1" dpkg-deb --field "$deb" Version
     for field in Provides Conflicts Replaces Breaks; do

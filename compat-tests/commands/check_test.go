@@ -161,7 +161,7 @@ func TestCheck_EditsCache(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's node has no such command")
 	}
-	harness.Run(t, harness.Releases{Long: "3.3.6 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "3.3.6 3.4.2", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		j := must(site.JournalNode("jn1", hadoop.Java, "", hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"}))(t)
 		j.Heap = "400m"
 		check(t, j.Start(ctx))

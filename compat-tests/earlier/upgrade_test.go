@@ -124,7 +124,7 @@ func buildEarlier(t *testing.T, commit string) (command string) {
 // COMPAT=required and COMPAT_LONG=1.
 func requireGitHistory(t *testing.T, err error) {
 	t.Helper()
-	if errors.Is(err, hadoop.ErrNoHistory) && (!hadoop.Required() || os.Getenv("COMPAT_LONG") != "1") {
+	if errors.Is(err, hadoop.ErrNoHistory) && (!hadoop.Required() || os.Getenv("COMPAT_LONG") == "") {
 		t.Skip(err)
 	}
 	nodetest.Must(t, err)

@@ -23,7 +23,7 @@ const (
 // succeeds only when all three nodes are up. Four clients write through several rolls, two kills of the active
 // NameNode, and two graceful failovers.
 func TestManualFailover(t *testing.T) {
-	harness.Run(t, harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}, manualFailover)
+	harness.Run(t, harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}, manualFailover)
 }
 
 func manualFailover(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -49,26 +49,22 @@ func mixedScenarios(every []hadoop.Release) []mixedScenario {
 	}
 }
 
-// TestMixedQuorum_GojnMajority: two gojn nodes and one Java JournalNode behave like a uniform quorum. The scenarios come from
+// TestMixedQuorum: a quorum with a majority of gojn nodes or of Java JournalNodes behaves like a uniform one. The scenarios come from
 // other tests.
-func TestMixedQuorum_GojnMajority(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "2+1") }
-
-// TestMixedQuorum_JavaMajority: one gojn node and two Java JournalNodes behave like a uniform quorum.
-func TestMixedQuorum_JavaMajority(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "1+2") }
-
-// runMixed runs each scenario on the mixed quorum with the given name.
-func runMixed(t *testing.T, on harness.Releases, name string) {
+func TestMixedQuorum(t *testing.T) {
+	on := harness.Releases{Long: "all"}
 	t.Parallel()
-	for _, s := range mixedScenarios(on.For(t)) {
-		m := s.mixes[slices.IndexFunc(s.mixes, func(m hacluster.Mix) bool { return m.Name == name })]
-		for _, release := range s.releases {
-			t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
-				t.Parallel()
-				ctx := harness.Context(t)
-				site := harness.NewSite(t, ctx, release)
-				site.Journals = m.Journals
-				s.run(t, ctx, site)
-			})
+	for i, s := range mixedScenarios(on.For(t)) {
+		for _, m := range harness.Variants(i, s.mixes...) {
+			for _, release := range s.releases {
+				t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
+					t.Parallel()
+					ctx := harness.Context(t)
+					site := harness.NewSite(t, ctx, release)
+					site.Journals = m.Journals
+					s.run(t, ctx, site)
+				})
+			}
 		}
 	}
 }

@@ -66,7 +66,7 @@ func TestAdvice_AllowVoteBesideZKFC(t *testing.T) {
 
 // TestAdvice_HealthAfterAllowVote: once one of two wiped nodes votes, the health of the other does not advise starting a NameNode.
 func TestAdvice_HealthAfterAllowVote(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
+	operator.Run(t, harness.Releases{Long: "3.4.2", Each: true}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
 		writeWithoutA(o)
 		o.KillNameNodes()
 		o.LoseDisks(o.Journals[1:]...)

@@ -61,7 +61,7 @@ func TestAdvice_AllNodesRevertedUnseen(t *testing.T) {
 
 // TestAdvice_OneNodeReverted: the manual's steps bring back a single node that was reverted to a snapshot.
 func TestAdvice_OneNodeReverted(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
+	operator.Run(t, harness.Releases{Long: "3.4.2", Each: true}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
 		o.TakeSnapshot(o.Journals[nodeset.NodeC:])
 		o.FailOverAndWork()
 		o.RevertToSnapshot(o.Journals[nodeset.NodeC:])

@@ -17,7 +17,7 @@ import (
 // TestAdvice_TwoDisksLost: if two nodes lose their disks after a failover, following the advice of status preserves the
 // third node's journal.
 func TestAdvice_TwoDisksLost(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
+	operator.Run(t, harness.Releases{Long: "3.4.2", Each: true}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
 		o.FailOverAndWork()
 		o.AwaitAll()
 		o.KillNameNodes()

@@ -35,7 +35,7 @@ func TestRollOnRequest(t *testing.T) {
 func TestRollOnRequest_Secure(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	on.For(t) // Skip the whole test, and not each subtest.
-	for _, protection := range []string{"authentication", "integrity", "privacy"} {
+	for _, protection := range harness.Variants(2, "authentication", "integrity", "privacy") {
 		t.Run(protection, func(t *testing.T) {
 			harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 				harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: protection, Web: "kerberos"})

@@ -25,7 +25,7 @@ import (
 // responses and directory trees must match the all-Java run, except for the listed differences, and no acknowledged
 // transaction may be missing.
 func TestSwap_InPlace(t *testing.T) {
-	on := harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}
+	on := harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}
 	harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := &swap{t: t, ctx: ctx, site: site, states: swapStates(site.Install.Release)}
 		java := s.build("java-made", hadoop.Java)

@@ -39,7 +39,7 @@ var (
 func requireLong(t *testing.T) {
 	t.Helper()
 	if os.Getenv("COMPAT_LONG") == "" {
-		t.Skip("only with COMPAT_LONG=1, as in make long")
+		t.Skip("only with COMPAT_LONG=1, as in make power-cuts")
 	}
 	t.Parallel()
 }

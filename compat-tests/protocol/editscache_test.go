@@ -14,7 +14,7 @@ import (
 // TestRPC_EditsCache: getJournaledEdits responds as in Java on cache hits, on cache misses, and with the cache
 // disabled. Both nodes have a cache that holds thirteen operations.
 func TestRPC_EditsCache(t *testing.T) {
-	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "3.4.2 3.5.0", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		small := hadoop.Properties{
 			"dfs.ha.tail-edits.in-progress": "true", "dfs.journalnode.edit-cache-size.bytes": fmt.Sprint(smallEditsCache),
 		}

@@ -26,7 +26,7 @@ var transferHeaders = []string{
 // TestHTTP_GetJournal: /getJournal responds to valid and invalid requests with the same status, headers, and body as in
 // Java. gojn is configured to imitate the release under test.
 func TestHTTP_GetJournal(t *testing.T) {
-	harness.Run(t, harness.Releases{CI: "2.7.7 3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{CI: "2.7.7 3.4.2", Long: "all", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		version := site.Install.Release.Version
 		ours := must(site.JournalNode("http-ours", harness.KindUnderTest(), harness.Binary(t), harness.SameRelease(site.Install)))(t)
 		java := must(site.JournalNode("http-java", hadoop.Java, "", nil))(t)

@@ -67,7 +67,7 @@ func (j releaseJars) since(version string) bool {
 // each release.
 func TestReleaseDifferencesMatchJars(t *testing.T) {
 	// These are the last release of each minor line, and the earlier releases that differ from it in ways that matter to gojn.
-	on := harness.Releases{Long: "2.7.5 2.7.7 2.8.5 2.9.2 2.10.2 3.0.2 3.0.3 3.1.1 3.1.4 3.2.4 3.3.0 3.3.6 3.4.3 3.5.0"}
+	on := harness.Releases{Long: "2.7.5 2.7.7 2.8.5 2.9.2 2.10.2 3.0.2 3.0.3 3.1.1 3.1.4 3.2.4 3.3.0 3.3.6 3.4.3 3.5.0", Each: true}
 	harness.OnlyLong(t)
 	for version := range strings.FieldsSeq(on.Long) {
 		t.Run(version, func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 // JournalNode. Deliberate differences are listed with their reasons, and a listed difference that does not occur also
 // fails the test.
 func TestRPC_ErrorMatrix(t *testing.T) {
-	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "3.4.2 3.5.0", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		cache := hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"}
 		ours := must(site.JournalNode("matrix-ours", harness.KindUnderTest(), harness.Binary(t), cache))(t)
 		java := must(site.JournalNode("matrix-java", hadoop.Java, "", cache))(t)

@@ -15,7 +15,7 @@ import (
 // Hadoop's QuorumJournalManager writes the stream. A node dies in the middle of one segment, and a writer dies before
 // finalizing another.
 func TestSegmentsMatchJava(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "all", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		tested := writeStream(t, ctx, site, "tested", harness.KindUnderTest())
 		model := writeStream(t, ctx, site, "model", hadoop.Java)
 		for i := range tested {

@@ -29,12 +29,12 @@ func (s secureConfig) name() string {
 	return strings.Join([]string{s.release.Version, s.protection, strings.Join(kinds, "-")}, "/")
 }
 
-// secureConfigs returns the configurations to test. A long run tries every protection level on the main releases.
+// secureConfigs returns the configurations to test. A soak run tries every protection level on the main releases.
 func secureConfigs(on []hadoop.Release) []secureConfig {
 	o, j := harness.KindUnderTest(), hadoop.Java
 	ours, mixed := []hadoop.Kind{o, o, o}, []hadoop.Kind{j, o, o}
 	var all []secureConfig
-	for _, release := range on {
+	for i, release := range on {
 		switch {
 		case !harness.IsLongRun(), release.Version == "3.4.3":
 			all = append(all, secureConfig{release, "privacy", "kerberos", mixed})
@@ -45,18 +45,19 @@ func secureConfigs(on []hadoop.Release) []secureConfig {
 		case release.Version == "3.3.6":
 			all = append(all, secureConfig{release, "integrity", "kerberos", mixed})
 		default:
-			for _, protection := range []string{"authentication", "integrity", "privacy"} {
-				all = append(all, secureConfig{release, protection, "simple", ours}, secureConfig{release, protection, "kerberos", mixed})
+			for _, protection := range harness.Variants(i, "authentication", "integrity", "privacy") {
+				all = append(all, harness.Variants(i,
+					secureConfig{release, protection, "simple", ours}, secureConfig{release, protection, "kerberos", mixed})...)
 			}
 		}
 	}
 	return all
 }
 
-// TestSecure_Failover: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. CI tests one
-// protection level and quorum, and COMPAT_LONG=1 tests all.
+// TestSecure_Failover: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. The releases
+// take turns with the protection levels and quorums.
 func TestSecure_Failover(t *testing.T) {
-	on := harness.Releases{CI: "3.4.2", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}
+	on := harness.Releases{CI: "3.4.2", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}
 	t.Parallel()
 	for _, c := range secureConfigs(on.For(t)) {
 		t.Run(c.name(), func(t *testing.T) {
@@ -105,7 +106,7 @@ func TestSecure_ByAddress(t *testing.T) {
 
 // TestSecure_Downloads: secure nodes of both kinds fetch segments from each other, for recoveries and for gaps.
 func TestSecure_Downloads(t *testing.T) {
-	all := harness.Releases{Long: "2.7.7 3.4.2 3.5.0"}.For(t)
+	all := harness.Releases{Long: "2.7.7 3.4.2 3.5.0", Each: true}.For(t)
 	v27, v34, v35 := all[0], all[1], all[2]
 	t.Parallel()
 	o, j := harness.KindUnderTest(), hadoop.Java

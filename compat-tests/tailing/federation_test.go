@@ -30,7 +30,9 @@ func TestTail_WithBusyNameservice(t *testing.T) {
 		if !harness.IsControlRun() {
 			runWith("ours", hadoop.Ours)
 		}
-		runWith("Java", hadoop.Java)
+		if harness.IsSoakRun() || harness.IsControlRun() {
+			runWith("Java", hadoop.Java)
+		}
 	}
 }
 

@@ -13,16 +13,18 @@ import (
 func TestTail_MixedQuorum(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2 3.5.0"}
 	t.Parallel()
-	scenarios := map[string]harness.Scenario{"Observer": tailObserver, "Nodes": tailNodes, "CutOff": tailCutOff}
-	for name, run := range scenarios {
-		for _, m := range hacluster.Mixes() {
+	for i, s := range []struct {
+		name string
+		run  harness.Scenario
+	}{{"Observer", tailObserver}, {"Nodes", tailNodes}, {"CutOff", tailCutOff}} {
+		for _, m := range harness.Variants(i, hacluster.Mixes()...) {
 			for _, release := range on.For(t) {
-				t.Run(strings.Join([]string{name, m.Name, release.Version}, "/"), func(t *testing.T) {
+				t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
 					t.Parallel()
 					ctx := harness.Context(t)
 					site := harness.NewSite(t, ctx, release)
 					site.Journals = m.Journals
-					run(t, ctx, site)
+					s.run(t, ctx, site)
 				})
 			}
 		}

@@ -56,7 +56,7 @@ func TestAdvice_RepairNeedsDowntime(t *testing.T) {
 // TestAdvice_ForgottenSafeMode: if a node waits for a roll while the operator has left the NameNode in safe mode,
 // status asks why.
 func TestAdvice_ForgottenSafeMode(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator.Operator) {
+	operator.Run(t, harness.Releases{Long: "3.4.2", Each: true}, nil, func(t *testing.T, ctx context.Context, o *operator.Operator) {
 		check(t, o.Writer.SetSafeMode(ctx, true))
 		o.WhileStopped(o.Journals[nodeset.NodeC:], func(string) {})
 		o.FollowAdviceKeepingWriter()

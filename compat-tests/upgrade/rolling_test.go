@@ -17,7 +17,7 @@ import (
 // loses none from before the upgrade. The JournalNodes run throughout. The DataNode stays on the old release, because
 // it does not use them.
 func TestUpgrade_Rolling(t *testing.T) {
-	oldAndNew := harness.Releases{Long: "2.10.2 3.4.2"}.For(t)
+	oldAndNew := harness.Releases{Long: "2.10.2 3.4.2", Each: true}.For(t)
 	t.Parallel()
 	endings := map[string]func(*rollingUpgrade){"rollback": (*rollingUpgrade).rollBack, "finalize": (*rollingUpgrade).finalize}
 	for name, end := range endings {

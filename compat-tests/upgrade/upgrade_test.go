@@ -20,16 +20,19 @@ import (
 )
 
 // TestUpgrade_RollbackAndFinalize: -upgrade, -rollback, and -finalizeUpgrade leave the same directories on gojn as on the Java
-// JournalNode. Real NameNodes run the procedure with two gojn nodes and one Java node. From 2.7.7 to 3.x, the layout
+// JournalNode. Real NameNodes run the procedure on a mixed quorum. From 2.7.7 to 3.x, the layout
 // version changes from -63 to -67.
 func TestUpgrade_RollbackAndFinalize(t *testing.T) {
-	all := harness.Releases{Long: "all"}.For(t)
+	all := harness.Releases{Long: "all", Each: true}.For(t)
 	t.Parallel()
-	for _, way := range upgradePaths(all) {
-		t.Run(way[0].Version+"-"+way[1].Version, func(t *testing.T) {
-			t.Parallel()
-			runUpgradeCycle(newUpgrade(t, way, harness.KindUnderTest(), harness.KindUnderTest(), hadoop.Java))
-		})
+	const from27To34 = 1
+	for _, way := range harness.Variants(from27To34, upgradePaths(all)...) {
+		for _, second := range harness.Variants(0, harness.KindUnderTest(), hadoop.Java) {
+			t.Run(way[0].Version+"-"+way[1].Version+"/"+string(second), func(t *testing.T) {
+				t.Parallel()
+				runUpgradeCycle(newUpgrade(t, way, harness.KindUnderTest(), second, hadoop.Java))
+			})
+		}
 	}
 }
 
@@ -258,7 +261,7 @@ func (u *upgradePair) awaitTreesMatchJava(what string, kept bool) {
 	u.T.Logf("%s: the three trees are the same, %d names", what, len(tree))
 }
 
-// upgradePaths returns the pairs of old and new releases for TestUpgrade_RollbackAndFinalize and TestUpgrade_JavaMajority.
+// upgradePaths returns the pairs of old and new releases for TestUpgrade_RollbackAndFinalize.
 // The layout version does not change within a release or from 3.4.2 to 3.5.0.
 func upgradePaths(all []hadoop.Release) [][2]hadoop.Release {
 	var ways [][2]hadoop.Release
@@ -268,17 +271,4 @@ func upgradePaths(all []hadoop.Release) [][2]hadoop.Release {
 		}
 	}
 	return ways
-}
-
-// TestUpgrade_JavaMajority: an upgrade succeeds with one gojn node and two Java JournalNodes. The steps are those of
-// TestUpgrade_RollbackAndFinalize.
-func TestUpgrade_JavaMajority(t *testing.T) {
-	all := harness.Releases{Long: "all"}.For(t)
-	t.Parallel()
-	for _, way := range upgradePaths(all) {
-		t.Run(way[0].Version+"-"+way[1].Version, func(t *testing.T) {
-			t.Parallel()
-			runUpgradeCycle(newUpgrade(t, way, harness.KindUnderTest(), hadoop.Java, hadoop.Java))
-		})
-	}
 }

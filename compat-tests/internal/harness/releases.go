@@ -10,12 +10,14 @@ import (
 )
 
 // Releases names the Hadoop releases that a test runs on, as versions separated by spaces. The word "all" stands for
-// [hadoop.Releases]. Write the literal in the test's first lines, from where rules.md is generated.
+// [hadoop.Releases].
 type Releases struct {
 	// CI applies by default, as in make compat, which downloads only 2.7.7 and 3.4.2. If it is empty, the test is skipped.
 	CI string
-	// Long applies with COMPAT_LONG=1, as in make long.
+	// Long applies in a soak run. Any other long run takes one of them: 3.4.2, or else the first.
 	Long string
+	// Each makes every long run take all of Long. It is for tests that are about the differences between releases or sites.
+	Each bool
 }
 
 // For returns the releases for this run. It skips the test if there are none.
@@ -28,10 +30,23 @@ func (r Releases) For(t *testing.T) []hadoop.Release {
 	if len(ci) == 0 {
 		OnlyLong(t)
 	}
-	if IsLongRun() {
+	if !IsLongRun() {
+		return ci
+	}
+	if r.Each {
 		return long
 	}
-	return ci
+	usual := slices.IndexFunc(long, func(r hadoop.Release) bool { return r.Version == hadoop.Hadoop342.Version })
+	return Variants(max(usual, 0), long...)
+}
+
+// Variants returns all variants of a scenario in a soak run. Otherwise it returns only the one with the given index,
+// modulo their number, so that the scenarios of a table can take turns.
+func Variants[T any](index int, all ...T) []T {
+	if IsSoakRun() {
+		return all
+	}
+	return []T{all[index%len(all)]}
 }
 
 // One is like For, for a test that runs on a single release.
@@ -62,16 +77,20 @@ func parseReleases(t *testing.T, versions string) []hadoop.Release {
 	return list
 }
 
-// OnlyLong skips the test unless COMPAT_LONG=1 is set. It is for tests that run no Hadoop release.
+// OnlyLong skips the test unless this is a long run. It is for tests that run no Hadoop release.
 func OnlyLong(t *testing.T) {
 	t.Helper()
 	if !IsLongRun() {
-		t.Skip("only with COMPAT_LONG=1, as in make long")
+		t.Skip("only with COMPAT_LONG=1, as in make release-check")
 	}
 }
 
-// IsLongRun reports whether COMPAT_LONG=1 is set, as it is by make long.
-func IsLongRun() bool { return os.Getenv("COMPAT_LONG") == "1" }
+// IsLongRun reports whether every scenario should run. The release check sets COMPAT_LONG=1 for that.
+func IsLongRun() bool { return os.Getenv("COMPAT_LONG") != "" }
+
+// IsSoakRun reports whether this is a long run with every release, mix of nodes and Java control. Make soak sets COMPAT_LONG=all
+// for that.
+func IsSoakRun() bool { return os.Getenv("COMPAT_LONG") == "all" }
 
 // SameRelease returns the property that makes gojn imitate the installed release, for example in its directory
 // permissions. The Java JournalNode ignores it.

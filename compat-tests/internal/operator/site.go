@@ -32,12 +32,16 @@ var NoSync = hadoop.Properties{"dfs.journalnode.enable.sync": "false"}
 // KeepEdits prevents checkpoints from purging the segments that a test has tampered with.
 var KeepEdits = hadoop.Properties{"dfs.namenode.num.extra.edits.retained": "1000000"}
 
-// OnSites runs a scenario on each of the test's releases. A long run adds a production site, which has Hadoop
-// 3.4.2, Kerberos, ZKFCs and the unit's ExecStartPost. The other sites omit that command, because its roll of the edit log could
-// hide a missing step.
+// OnSites runs a scenario on plain sites with the test's releases and, in a long run, on a production site, which has Hadoop 3.4.2,
+// Kerberos, ZKFCs and the unit's ExecStartPost. The release check takes only the production site, unless on.Each is set. Set it if the
+// procedure must roll the edit log, because the roll of ExecStartPost could hide a missing step.
 func OnSites(t *testing.T, on harness.Releases, s harness.Scenario) {
 	t.Helper()
-	harness.RunOnGojn(t, on, s)
+	if !harness.IsLongRun() || harness.IsSoakRun() || harness.IsControlRun() || on.Each {
+		harness.RunOnGojn(t, on, s)
+	} else {
+		t.Parallel()
+	}
 	if !harness.IsLongRun() {
 		return
 	}

@@ -44,7 +44,7 @@ type Scenario struct {
 	Run     func(t *testing.T, c *Cluster)
 }
 
-// RunOn runs the scenario on each release in a parallel subtest. Long runs and control runs also cover Java
+// RunOn runs the scenario on each release in a parallel subtest. Soak runs and control runs also cover Java
 // JournalNodes of the release h.Control.
 func (h Scenario) RunOn(t *testing.T, on harness.Releases) {
 	t.Helper()
@@ -56,7 +56,7 @@ func (h Scenario) RunOn(t *testing.T, on harness.Releases) {
 		if !harness.IsControlRun() {
 			harness.ParallelCase(t, release.Version, func(t *testing.T) { h.Run(t, h.Launch(t, release, h.Kinds)) })
 		}
-		if (harness.IsLongRun() || harness.IsControlRun()) && h.Control != nil && h.Control.Version == release.Version {
+		if (harness.IsSoakRun() || harness.IsControlRun()) && h.Control != nil && h.Control.Version == release.Version {
 			java := slices.Repeat([]hadoop.Kind{hadoop.Java}, len(h.Kinds))
 			harness.ParallelCase(t, release.Version+" Java", func(t *testing.T) { h.Run(t, h.Launch(t, release, java)) })
 		}
@@ -274,7 +274,7 @@ func (c *Cluster) DropMethod(node int, method string) *atomic.Int64 {
 }
 
 // RunOnBothKinds runs the scenario in parallel subtests for each of the test's releases: on three gojn nodes, on each
-// of the mixed quorums, and, in a long run, on three Java JournalNodes. A control run uses only the Java nodes.
+// of the mixed quorums, and, in a soak run, on three Java JournalNodes. A control run uses only the Java nodes.
 func (h Scenario) RunOnBothKinds(t *testing.T, on harness.Releases, mixes ...[]hadoop.Kind) {
 	t.Helper()
 	t.Parallel()
@@ -288,7 +288,7 @@ func (h Scenario) RunOnBothKinds(t *testing.T, on harness.Releases, mixes ...[]h
 				runWith("mixed", kinds)
 			}
 		}
-		if harness.IsLongRun() || harness.IsControlRun() {
+		if harness.IsSoakRun() || harness.IsControlRun() {
 			runWith("Java", slices.Repeat([]hadoop.Kind{hadoop.Java}, 3))
 		}
 	}

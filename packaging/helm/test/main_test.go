@@ -77,14 +77,14 @@ func isolated(t *testing.T, release hadoop.Release) *cluster {
 	return nil
 }
 
-// onReleases runs test with the QJM client of the given Hadoop release, or of every release if COMPAT_LONG is set.
+// onReleases runs test with the QJM client of the given Hadoop release, or of every release if COMPAT_LONG=all is set.
 func onReleases(t *testing.T, always hadoop.Release, test func(*testing.T, *cluster)) {
 	t.Parallel()
 	for _, release := range hadoop.Releases() {
+		if release.Version != always.Version && os.Getenv("COMPAT_LONG") != "all" {
+			continue
+		}
 		t.Run(release.Version, func(t *testing.T) {
-			if release.Version != always.Version {
-				skipUnlessLong(t)
-			}
 			if c := isolated(t, release); c != nil {
 				test(t, c)
 			}

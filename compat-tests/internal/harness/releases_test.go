@@ -1,0 +1,30 @@
+package harness
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestReleasesOfEachRun(t *testing.T) {
+	usual := Releases{CI: "2.7.7", Long: "all 2.10.2"}
+	for _, c := range []struct {
+		long string
+		on   Releases
+		want string
+	}{
+		{"", usual, "2.7.7"},
+		{"1", usual, "3.4.2"},
+		{"all", usual, "2.7.7 3.4.2 3.5.0 2.10.2"},
+		{"1", Releases{Long: "2.10.2 3.5.0"}, "2.10.2"},
+		{"1", Releases{Long: "2.10.2 3.4.2", Each: true}, "2.10.2 3.4.2"},
+	} {
+		t.Setenv("COMPAT_LONG", c.long)
+		var got []string
+		for _, release := range c.on.For(t) {
+			got = append(got, release.Version)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("COMPAT_LONG=%s, %+v: got %v, want %s", c.long, c.on, got, c.want)
+		}
+	}
+}
