@@ -68,7 +68,7 @@ func (c *Cluster) queryNode(ctx context.Context, peer peers.Peer, j peers.Journa
 	hasHealth := err == nil && n.Health != nil
 	switch {
 	case hasHealth && n.Health.Writing && n.Health.WritingSegment != nil:
-		n.lastAfterHealth = storage.TxID(*n.Health.WritingSegment) - 1
+		n.lastAfterHealth = *n.Health.WritingSegment - 1
 	case hasHealth && n.Formatted && rpcErr == nil && c.canUseRPC():
 		again, _ := c.peers.Report(ctx, peer, j, n.Last) // a failure only means that nothing more is learned
 		n.lastAfterHealth = again.Last
@@ -210,7 +210,7 @@ func (n *Node) applyHealth(ctx context.Context, client servlet.Client, reported 
 		n.Overlap = cmp.Or(n.Health.Overlap, n.Overlap)
 		if first := n.Health.WritingSegment; n.Health.Writing && first != nil {
 			n.Writing = WritingYes
-			n.Segment = cmp.Or(n.Segment, storage.TxID(*first))
+			n.Segment = cmp.Or(n.Segment, *first)
 		}
 	}
 	if !reported.Ready {

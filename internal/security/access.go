@@ -62,7 +62,7 @@ func (r *Access) HTTP() servlet.Access { return r.http }
 // The ACL of the HTTP administrators is not reloaded. If Reload fails, the previous rules stay in effect.
 func (r *Access) Reload(s *hadoopconf.JournalNode) error { return r.rpc.reload(s) }
 
-// LoadCredentials returns the credentials with which the node authenticates to its peers, or nil without Kerberos.
+// Credentials returns the credentials with which the node authenticates to its peers, or nil without Kerberos.
 func (r *Access) Credentials() *Credentials { return r.identity.credentials() }
 
 // LoadCredentials loads the node's Kerberos credentials for use outside a running node. It returns nil without Kerberos.

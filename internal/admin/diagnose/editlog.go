@@ -249,7 +249,7 @@ func findPurged(d Diagnosis) []Finding {
 	if !found {
 		return nil
 	}
-	needed := storage.Range{First: storage.TxID(request.From), Last: start - 1}
+	needed := storage.Range{First: request.From, Last: start - 1}
 	for _, n := range absent {
 		if n.IsAt(request.Client) {
 			return d.describePurged(n, "NameNode "+n.Name(), needed)
@@ -285,7 +285,7 @@ func (d Diagnosis) requestForPurged() (health.PurgedRequest, bool) {
 			reportsClient := func(h *health.Journal) bool {
 				return slices.ContainsFunc(h.AskedForPurged, func(r health.PurgedRequest) bool { return r.Client == request.Client })
 			}
-			if storage.TxID(request.From) < logStart(d.Polls.Now) && d.mostReport(reportsClient) {
+			if request.From < logStart(d.Polls.Now) && d.mostReport(reportsClient) {
 				return request, true
 			}
 		}

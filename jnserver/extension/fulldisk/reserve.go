@@ -63,7 +63,7 @@ type Reserve struct {
 	err       error
 }
 
-// ReserveState returns the last known state of the reserve, without accessing the disk.
+// State returns the last known state of the reserve, without accessing the disk.
 func (r *Reserve) State() ReserveState {
 	return ReserveState{Path: r.Path, Want: r.Size.total(), Left: r.left, Missing: !r.exists && r.err == nil, Err: r.err}
 }
