@@ -24,7 +24,7 @@ type smallFile struct {
 
 const missing = "(no file)" // a key in smallFile.contents that removes the file
 
-// metadata returns the metadata files of a journal whose segment 4-8 was written in epoch 1 and accepted in epoch 12,
+// smallFiles returns the metadata files of a journal whose segment 4-8 was written in epoch 1 and accepted in epoch 12,
 // with txid 6 committed. Package storage tests the syntax of these files.
 func smallFiles() []smallFile {
 	epochs := func(j *jnserver.Journal, w *jt.Writer) (string, error) {

@@ -33,14 +33,14 @@ type SiteReader struct {
 	Warn     func(text string)
 }
 
-// An SiteError describes a failure to read or parse a file.
+// An Error describes a failure to read or parse a file.
 type SiteError struct {
 	File string
 	Line int // 1-based; 0 if the error concerns the whole file
 	Err  error
 }
 
-// SiteError formats the file name, line number, reason, and remedy as a single line.
+// An Error formats the file name, line number, reason, and remedy as a single line.
 func (e *SiteError) Error() string {
 	where := e.File
 	if e.Line > 0 {
