@@ -40,7 +40,7 @@ type SiteError struct {
 	Err  error
 }
 
-// An Error formats the file name, line number, reason, and remedy as a single line.
+// Error formats the file name, line number, reason, and remedy as a single line.
 func (e *SiteError) Error() string {
 	where := e.File
 	if e.Line > 0 {
