@@ -52,7 +52,7 @@ func TestInspect_DiskHangs(t *testing.T) {
 		after time.Duration
 	}{
 		{"remove", nil, 4 * time.Second}, {"syncdata", startFirstSegment, 4 * time.Second},
-		{"remove syncdata", newEpoch, 4 * time.Second}, {"syncdata", newEpoch, 20 * time.Second}, // it may read a long segment
+		{"remove sync", newEpoch, 4 * time.Second}, {"sync", newEpoch, 20 * time.Second}, // it may read a long segment
 	} {
 		hangs := c.hangs
 		synctest.Test(t, func(t *testing.T) {

@@ -45,7 +45,7 @@ func newSyncCounter(t *testing.T) *syncCounter {
 	c.env.Reserve, c.env.Background = fulldisk.DefaultReserve, func(task func()) { c.tasks = append(c.tasks, task) }
 	c.Journal = jnservertest.Open(t, c.env)
 	jt.Must(t, c.Format(jt.FormatRequest()))
-	c.want(6, c.newEpoch()) // one sync for the promise, two for the reserve, one per prepared file
+	c.want(7, c.newEpoch()) // one sync for the promise, two for the reserve, one for gojn.next/ and for each file in it
 	c.start(2, 1, jt.Layout)
 	return c
 }
@@ -120,7 +120,7 @@ func TestSyncsOfEachCall(t *testing.T) {
 	c.restart()
 	c.start(2, 4, jt.Layout+1)
 	c.restart()
-	c.want(2, c.newEpoch())
+	c.want(3, c.newEpoch())
 	recovers(4)
 	c.start(2, 5, jt.Layout+1)
 

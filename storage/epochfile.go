@@ -11,7 +11,7 @@ import (
 
 // An epochFile is last-promised-epoch or last-writer-epoch (Java PersistentLongFile). A missing file reads as 0.
 //
-// Replacing a file takes two syncs that change metadata, and so four flushes of the device. Overwriting it takes one flush, and is just as
+// Replacing a file takes two syncs that change metadata, and so four flushes of the device. Overwriting it takes one sync, and is just as
 // atomic, because the number lies within one sector. So the file is replaced only if it cannot be overwritten.
 type epochFile struct {
 	fs   vfs.FS
@@ -85,7 +85,8 @@ func (f *epochFile) overwrite(content []byte) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := file.SyncData(); err != nil {
+	// On ext4 with inline_data, a small file's content is in its inode, for which fdatasync does not wait.
+	if err := file.Sync(); err != nil {
 		return err
 	}
 	f.doubtful = false

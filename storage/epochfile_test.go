@@ -100,7 +100,7 @@ func TestCommandWaitsForEpoch(t *testing.T) {
 // TestEpochIsDurableBeforeItIsUsed: an earlier process has left an epoch in the page cache only. Whichever operation fails, the journal
 // opens, and returns no epoch that a power cut could undo.
 func TestEpochIsDurableBeforeItIsUsed(t *testing.T) {
-	for _, failing := range []string{"", "open", "readat", "writeat", "syncdata", "syncdata sync", "syncdata rename"} {
+	for _, failing := range []string{"", "open", "readat", "writeat", "sync", "sync sync", "sync rename"} {
 		mem := st.Formatted(t).DurableCopy()
 		f, err := memfs.Inject(mem, func(op memfs.Op) error {
 			if op.Kind == "syncdata" {
@@ -138,14 +138,14 @@ func TestFailedOverwriteIsNotRepeated(t *testing.T) {
 		if d == nil || !strings.HasPrefix(op.Kind, "sync") {
 			return nil
 		}
-		if ops += op.Kind + " "; ops == "syncdata " {
+		if ops += op.Kind + " "; ops == "sync " {
 			return &memfs.Lost{Err: syscall.EIO}
 		}
 		return nil
 	}))
 	st.Must(t, d.SetPromisedEpoch(8))
 	st.WantPromised(t, st.MustOpen(t, mem.CrashClone(nil)), 8)
-	if st.Must(t, d.SetPromisedEpoch(9)); ops != "syncdata sync syncdir syncdata " {
+	if st.Must(t, d.SetPromisedEpoch(9)); ops != "sync sync syncdir sync " {
 		t.Errorf("the syncs are: %s", ops)
 	}
 }

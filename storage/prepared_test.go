@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"syscall"
@@ -28,6 +29,23 @@ func TestPreparedFilesNeedTheLock(t *testing.T) {
 	st.Must(t, d.Close())
 	if there, err := storage.Exists(mem, st.RootDir+"/gojn.next/epoch"); !there {
 		t.Errorf("the other process's file is gone: %v", err)
+	}
+}
+
+// TestPreparedDirIsSyncedFirst: a new gojn.next/ is synced before a file is synced in it, and only then.
+func TestPreparedDirIsSyncedFirst(t *testing.T) {
+	d := openSpied(t, st.Formatted(t))
+	var synced []string
+	d.hook = func(op memfs.Op) error {
+		if strings.HasPrefix(op.Kind, "sync") {
+			synced = append(synced, path.Base(op.Path))
+		}
+		return nil
+	}
+	d.PrepareWriterEpoch(10)
+	d.PrepareSegment(-63)
+	if want := []string{"gojn.next", "epoch", "segment"}; !slices.Equal(synced, want) {
+		t.Errorf("synced %q, want %q", synced, want)
 	}
 }
 

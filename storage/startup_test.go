@@ -453,7 +453,7 @@ func version(d *st.Disk) string {
 // ignoredByLoad matches the operations whose errors the Dir ignores when it loads the journal: the removals of temporary directories, and
 // the rewrite of the epoch files. TestEpochIsDurableBeforeItIsUsed covers a failed rewrite.
 const ignoredByLoad = "removeall (formatted|current|finalized.tmp).tmp|" +
-	"(open|readat|writeat|syncdata|fstat|close) current/last-(promised|writer)-epoch"
+	"(open|readat|writeat|sync|fstat|close) current/last-(promised|writer)-epoch"
 
 // TestRereadingReportsEachFailure: if reloading the directory fails, here during AbandonUpgrade, the error is returned and no partially
 // loaded state remains.

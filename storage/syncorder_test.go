@@ -83,7 +83,7 @@ func TestOrderOfSyncs(t *testing.T) {
 				"rename current current.tmp", "rename formatted.tmp current",
 				"syncdir .", "syncdir current", "syncdir current/paxos",
 				"removeall formatted.tmp", "removeall current.tmp", "removeall finalized.tmp.tmp",
-				"writeat " + cur + "last-promised-epoch", "syncdata " + cur + "last-promised-epoch"}},
+				"writeat " + cur + "last-promised-epoch", "sync " + cur + "last-promised-epoch"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) { st.CoreRig.WantOrder(t, tt.run, tt.want) })

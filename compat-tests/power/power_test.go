@@ -31,6 +31,8 @@ var (
 	fileSystems = []fileSystem{
 		ext4,
 		{Layout: ext4.Layout, name: "ext4 after e2fsck", fsck: true},
+		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: slowdisk.Ext4("-O", "inline_data")}, name: "ext4 with inline_data"},
+		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: slowdisk.Ext4("-O", "fast_commit")}, name: "ext4 with fast_commit"},
 		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: []string{"mkfs.xfs", "-q", "-f", "-K"}}, name: "XFS"},
 		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: []string{"mkfs.btrfs", "-q", "-f", "-K"}}, name: "btrfs"},
 	}
@@ -66,8 +68,8 @@ func inParallel(t *testing.T, name string, test func(*testing.T)) {
 	})
 }
 
-// TestPowerCuts: on ext4, XFS and btrfs with default options, a power cut loses nothing that a node has acknowledged,
-// and the nodes keep working afterwards.
+// TestPowerCuts: on ext4, XFS and btrfs with default options, and on ext4 with the features that change what a sync
+// waits for, a power cut loses nothing that a node has acknowledged, and the nodes keep working afterwards.
 func TestPowerCuts(t *testing.T) {
 	requireLong(t)
 	ours := build(t)

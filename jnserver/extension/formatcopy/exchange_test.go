@@ -159,7 +159,7 @@ func TestOrderOfSyncsInAnExchange(t *testing.T) {
 			"rename formatted.tmp current",
 			"syncdir .", "syncdir current", "syncdir current/paxos",
 			"removeall formatted.tmp", "removeall current.tmp", "removeall finalized.tmp.tmp",
-			"writeat current/last-promised-epoch", "syncdata current/last-promised-epoch"})
+			"writeat current/last-promised-epoch", "sync current/last-promised-epoch"})
 }
 
 // TestPreviousGoesWithTheCopy: a forced format moves previous/ into the copy, so that the new journal cannot inherit
