@@ -102,7 +102,7 @@ type cachedMethod struct {
 const maxCachedHeader = 256
 
 // resolveMethod looks up the method named by an encoded RequestHeaderProto and stores it in k. It also enforces
-// Config.Confine.
+// Config.Confine and Config.Restrict.
 func (c *conn) resolveMethod(k *call, header []byte) error {
 	if c.lastMethod.method != nil && c.lastMethod.header == string(header) {
 		k.Protocol = c.lastMethod.protocol
@@ -127,6 +127,11 @@ func (c *conn) resolveMethod(k *call, header []byte) error {
 	m, err := c.srv.findMethod(k.Protocol, h.GetClientProtocolVersion(), k.Method, contextProtocol)
 	if err != nil {
 		return err
+	}
+	if c.restriction != nil {
+		if err := c.restriction(k.Protocol, k.Method); err != nil {
+			return fatalf(CodeFatalUnauthorized, ClassAuthorization, "%s", err)
+		}
 	}
 	k.method = m
 	if len(header) <= maxCachedHeader {

@@ -39,9 +39,10 @@ type conn struct {
 	sasl                  saslState
 	handshakeDone         bool // whether the connection context has been read and authorized
 
-	identity       Identity     // set before the first call and constant afterwards
-	lastRead       atomic.Int64 // time at which data last arrived, according to Server.clock
-	writerKeyCount atomic.Int64 // number of keys for which this connection is the writer; see Call.MarkWriter
+	identity       Identity                            // set before the first call and constant afterwards
+	restriction    func(protocol, method string) error // the result of Config.Restrict; set with identity
+	lastRead       atomic.Int64                        // time at which data last arrived, according to Server.clock
+	writerKeyCount atomic.Int64                        // number of keys for which this connection is the writer; see Call.MarkWriter
 
 	mu                sync.Mutex
 	changed           sync.Cond // broadcast when a call or a write completes, or the connection closes

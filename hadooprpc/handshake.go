@@ -174,6 +174,9 @@ func (c *conn) readContext(payload []byte) *Error {
 		return fatalf(CodeFatalUnauthorized, ClassAuthorization, "%s", err)
 	}
 	c.identity = id
+	if c.srv.cfg.Restrict != nil {
+		c.restriction = c.srv.cfg.Restrict(id)
+	}
 	c.handshakeDone = true
 	c.srv.addUserConn(id.ShortUser)
 	return nil

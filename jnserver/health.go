@@ -121,6 +121,7 @@ func SpaceHealth(s journal.Space) *health.Space {
 		TotalInodes:  s.Free.TotalInodes,
 		ReserveBytes: s.Reserve.Left,
 		AsOf:         s.AsOf,
+		InMemory:     s.Free.InMemory(),
 	}
 }
 

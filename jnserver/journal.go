@@ -71,6 +71,9 @@ type Journal struct {
 	watcher   *adopt.Watcher // nil without Env.WatchFiles
 	inspector *inspect.Inspector
 	scrubber  *inspect.Scrubber
+
+	view      storage.View
+	endAtOpen storage.TxID
 }
 
 type coreJournal = journal.Journal
@@ -112,8 +115,20 @@ func OpenJournal(env Env, jid, root string) (*Journal, error) {
 	if err != nil {
 		return nil, err
 	}
+	j.view = storage.ViewOf(env.FS, root)
+	for _, s := range j.Snapshot().Segments {
+		if !s.InProgress {
+			j.endAtOpen = max(j.endAtOpen, s.Last)
+		}
+	}
 	return j, nil
 }
+
+// View gives access to the files of the journal's directory.
+func (j *Journal) View() storage.View { return j.view }
+
+// EndAtOpen returns the last txid of the finalized segments that the journal had when it was opened, or 0 if it had none.
+func (j *Journal) EndAtOpen() storage.TxID { return j.endAtOpen }
 
 func (j *Journal) addExtensions(a journal.Access, dir *Dir, env Env) journal.Extensions {
 	space := fulldisk.NewWatch(a, dir.Room)

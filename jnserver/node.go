@@ -26,6 +26,8 @@ type Config struct {
 	// EditsDirSpare indicates that every configured nameservice has its own directory, so that none of them uses
 	// EditsDir.
 	EditsDirSpare bool
+	// CheckNewJournal, if not nil, returns an error if no new journal may be created in an edits directory.
+	CheckNewJournal func(dir string) error
 	// HTTPURL is the URL of the HTTP server, in the form <scheme>://<host>:<port>, and HTTPPort is its port. Clients
 	// build segment URLs from this scheme and port, but take the host from their own configuration.
 	HTTPURL  string

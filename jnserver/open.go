@@ -58,10 +58,25 @@ func (n *Node) beginFormat(jid, nsID string) (*Journal, error) {
 	n.runningFormats[jid]++
 	n.mu.Unlock()
 	j, err := n.open(jid, func() string { return n.editsDir(jid, nsID) }, true)
+	if err == nil {
+		err = n.checkNewJournal(j.Snapshot().Root)
+	}
 	if err != nil {
 		n.endFormat(jid)
+		return nil, err
 	}
-	return j, err
+	return j, nil
+}
+
+// checkNewJournal applies Config.CheckNewJournal, unless root is a journal already.
+func (n *Node) checkNewJournal(root string) error {
+	if n.cfg.CheckNewJournal == nil {
+		return nil
+	}
+	if err := n.cfg.CheckNewJournal(path.Dir(root)); err != nil && !n.isJournal(root) {
+		return javaerr.New(javaerr.IOException, "cannot format %s: %w", root, err)
+	}
+	return nil
 }
 
 // endFormat ends a format started by beginFormat, and unregisters the journal if it still has no directory. The journal

@@ -53,7 +53,7 @@ func runNode(dir string) int {
 	code, err := daemon.Run(daemon.Options{
 		Conf: conf, Version: "test", Build: "test",
 		OpenFileSystem: func(*slog.Logger) (vfs.FS, error) {
-			return memfs.Inject(vfs.OS(), func(op memfs.Op) error {
+			return memfs.Inject(asIfOnDisk{vfs.OS()}, func(op memfs.Op) error {
 				if op.Kind == "syncdata" && there("slow") {
 					time.Sleep(slowSync)
 				}
@@ -73,6 +73,15 @@ func runNode(dir string) int {
 		return 1
 	}
 	return code
+}
+
+// asIfOnDisk hides that the tests' small disk is a tmpfs, which would make the node degraded.
+type asIfOnDisk struct{ vfs.FS }
+
+func (d asIfOnDisk) Statfs(path string) (vfs.FSInfo, error) {
+	info, err := d.FS.Statfs(path)
+	info.Kind = "ext4"
+	return info, err
 }
 
 const slowSync = 600 * time.Millisecond

@@ -118,7 +118,7 @@ type deadlineRecorder struct {
 func (d *deadlineRecorder) SetReadDeadline(t time.Time) error  { d.read = t; return nil }
 func (d *deadlineRecorder) SetWriteDeadline(t time.Time) error { d.write = t; return nil }
 
-// TestBodyTimeout: a request body must arrive within a minute, even if StallTimeout is longer.
+// TestBodyTimeout: a request body must arrive at once, even if StallTimeout is longer.
 func TestBodyTimeout(t *testing.T) {
 	h := servlet.NewHandler(servlet.Config{Journals: &journals{}, StallTimeout: 24 * time.Hour})
 	w := &deadlineRecorder{ResponseRecorder: httptest.NewRecorder()}
@@ -128,7 +128,7 @@ func TestBodyTimeout(t *testing.T) {
 	if at := w.write.Add(-24 * time.Hour); at.Before(began) || at.After(ended) {
 		t.Errorf("the answer has until %v", w.write)
 	}
-	if at := w.read.Add(-time.Minute); at.Before(began) || at.After(ended) {
+	if at := w.read.Add(-250 * time.Millisecond); at.Before(began) || at.After(ended) {
 		t.Errorf("the body has until %v", w.read)
 	}
 }

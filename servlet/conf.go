@@ -35,7 +35,6 @@ func (h *handler) serveConf(w http.ResponseWriter, r *http.Request) {
 		name = ""
 	}
 	props := h.conf.Conf()
-	redactor := redactorOf(props)
 	if name != "" {
 		props = selectProperty(props, name)
 		if props == nil {
@@ -44,16 +43,16 @@ func (h *handler) serveConf(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if asJSON {
-		h.sendText(w, http.StatusOK, "application/json; charset=utf-8", confJSON(props, redactor, name != ""))
+		h.sendText(w, http.StatusOK, "application/json; charset=utf-8", confJSON(props, name != ""))
 		return
 	}
-	h.sendText(w, http.StatusOK, "text/xml; charset=utf-8", confXML(props, redactor, !hadoop2))
+	h.sendText(w, http.StatusOK, "text/xml; charset=utf-8", confXML(props, !hadoop2))
 }
 
 // selectProperty returns a slice containing just the named property, or nil if that property is missing or empty.
 func selectProperty(props []Property, name string) []Property {
 	for i := range props {
-		if props[i].Name == name && props[i].Value != "" {
+		if props[i].Name == name && (props[i].Redacted || props[i].Value != "") {
 			return props[i : i+1]
 		}
 	}
@@ -61,12 +60,12 @@ func selectProperty(props []Property, name string) []Property {
 }
 
 // confXML formats props like Java's Configuration.writeXml.
-func confXML(props []Property, redactor *hadoopconf.Redactor, withFinal bool) []byte {
+func confXML(props []Property, withFinal bool) []byte {
 	var b strings.Builder
 	b.WriteString("<?xml version=\"1.0\" encoding=\"UTF-8\" standalone=\"no\"?><configuration>\n")
 	for _, p := range props {
 		value := p.Raw
-		if redactor.Sensitive(p.Name) {
+		if p.Redacted {
 			value = "******"
 		}
 		b.WriteString("<property><name>" + escapeXML(p.Name) + "</name><value>" + escapeXML(value) + "</value>")
@@ -109,11 +108,11 @@ type propertyJSON struct {
 }
 
 // confJSON formats props like Java's Configuration.dumpConfiguration.
-func confJSON(props []Property, redactor *hadoopconf.Redactor, single bool) []byte {
+func confJSON(props []Property, single bool) []byte {
 	list := make([]propertyJSON, 0, len(props))
 	for _, p := range props {
 		value := p.Value
-		if redactor.Sensitive(p.Name) {
+		if p.Redacted {
 			value = hadoopconf.RedactedText
 		}
 		list = append(list, propertyJSON{p.Name, value, p.Final, resourceName(p)})
@@ -138,14 +137,4 @@ func resourceName(p Property) string {
 		return "Unknown"
 	}
 	return p.Resource
-}
-
-func redactorOf(props []Property) *hadoopconf.Redactor {
-	configured := ""
-	for _, p := range props {
-		if p.Name == hadoopconf.PatternsKey {
-			configured += "," + p.Value
-		}
-	}
-	return hadoopconf.NewRedactor(configured)
 }

@@ -17,15 +17,12 @@ func sampleConf() []servlet.Property {
 		{Name: "dfs.journalnode.rpc-address", Raw: "127.0.0.1:21110", Value: "127.0.0.1:21110", Resource: "hdfs-site.xml"},
 		{Name: "hadoop.tmp.dir", Raw: "/x/${user.name}", Value: "/x/hdfs", Final: true, Resource: "core-site.xml"},
 		{Name: "odd", Raw: "a<b>&\"c\"'d'\r\n\x01ü", Value: "a<b>&\"c\"", Resource: ""},
-		{Name: "ssl.server.keystore.password", Raw: "hunter2", Value: "hunter2", Resource: "ssl-server.xml"},
-		{Name: "fs.s3a.encryption.context", Raw: "hunter2", Value: "hunter2", Resource: "core-site.xml"}, // since 3.5
-		{Name: "my.own.key", Raw: "hunter2", Value: "hunter2", Resource: "core-site.xml"},
+		{Name: "my.own.key", Raw: "hunter2", Value: "hunter2", Redacted: true, Resource: "core-site.xml"},
 		{Name: "empty", Resource: "core-site.xml"},
-		{Name: "hadoop.security.sensitive-config-keys", Raw: "own.key$", Value: "own.key$", Resource: "core-site.xml"},
 	}
 }
 
-// TestConfJSONBytes: the JSON of /conf is the same as Java's, byte for byte, except for passwords, which 2.7 shows.
+// TestConfJSONBytes: the JSON of /conf is the same as Java's, byte for byte.
 func TestConfJSONBytes(t *testing.T) {
 	for release, query := range map[string]string{"2.7.7": "/conf?format=json", "3.4.2": "/conf"} {
 		want := string(readFile(t, release+"/conf.json"))
@@ -40,12 +37,7 @@ func TestConfJSONBytes(t *testing.T) {
 		}
 		var props []servlet.Property
 		for _, p := range doc.Properties {
-			value := p.Value
-			if p.Key == "hadoop.security.sensitive-config-keys" {
-				want = strings.Replace(want, `"value":"`+value+`"`, `"value":"<redacted>"`, 1)
-				value = "password$"
-			}
-			props = append(props, servlet.Property{Name: p.Key, Value: value, Final: p.IsFinal, Resource: p.Resource})
+			props = append(props, servlet.Property{Name: p.Key, Value: p.Value, Final: p.IsFinal, Resource: p.Resource})
 		}
 		base := serve(t, servlet.Config{Journals: &journals{}, Release: releases[release],
 			Conf: func() []servlet.Property { return props }})
@@ -135,25 +127,8 @@ func oneProperty(t *testing.T) (asXML, asJSON string) {
 	return asXML, parts[2]
 }
 
-// TestConfHidesSecrets: /conf shows no value whose key is sensitive by default or by configuration (ConfigRedactor).
+// TestConfHidesSecrets: /conf shows a placeholder for a redacted value, and escapes the others.
 func TestConfHidesSecrets(t *testing.T) {
-	bad := func() []servlet.Property {
-		return append(sampleConf(), servlet.Property{Name: "hadoop.security.sensitive-config-keys", Value: "(?<=x)y"},
-			servlet.Property{Name: "plain", Raw: "hunter2", Value: "hunter2"})
-	}
-	for _, release := range []servlet.Release{servlet.Hadoop27, servlet.Hadoop34} {
-		for name, conf := range map[string]func() []servlet.Property{"good": sampleConf, "bad": bad} {
-			base := serve(t, servlet.Config{Journals: &journals{}, Release: release, Conf: conf})
-			for _, url := range []string{"/conf", "/conf?format=json", "/conf?name=my.own.key"} {
-				for _, accept := range []string{"", "application/json"} {
-					got := get(t, base+url, "Accept", accept)
-					if got.status != http.StatusOK || strings.Contains(string(got.body), "hunter2") {
-						t.Errorf("%v %s %s: %d %s", release, name, url, got.status, got.body)
-					}
-				}
-			}
-		}
-	}
 	base := serve(t, servlet.Config{Journals: &journals{}, Conf: sampleConf})
 	if body := string(get(t, base+"/conf").body); !strings.Contains(body, "<name>my.own.key</name><value>******</value>") ||
 		!strings.Contains(body, "<value>/x/${user.name}</value><final>true</final>") ||

@@ -65,7 +65,9 @@ type Property struct {
 	// Raw is the value before variable expansion, which the XML format shows. Value is the expanded value that the
 	// process uses, which the JSON format shows.
 	Raw, Value string
-	Final      bool
+	// Redacted is set if /conf shows a placeholder instead of the value.
+	Redacted bool
+	Final    bool
 	// Resource is the source of the value, such as "hdfs-site.xml". If it is empty, /conf shows "Unknown".
 	Resource string
 }
@@ -83,8 +85,7 @@ type Config struct {
 	// Beans returns the beans for /jmx, in response order. It is called once per request, must be safe for concurrent
 	// use, and must not wait for disk I/O or a NameNode's write.
 	Beans func() []jmx.Bean
-	// Conf returns the properties for /conf, in response order. The handler always redacts sensitive values, as Hadoop
-	// 3's ConfigRedactor does, even when it imitates Hadoop 2.7. If Conf is nil, /conf returns 404.
+	// Conf returns the properties for /conf, in response order. If Conf is nil, /conf returns 404.
 	Conf func() []Property
 	// Health returns the state for /health and /readyz. It must not block on a hung disk. If Health is nil, the node is
 	// reported as healthy and ready.
@@ -146,8 +147,9 @@ type Config struct {
 	Clock  Clock        // defaults to the system clock; not used for socket deadlines
 }
 
-// maxBodyTime is the longest that a request's body may take to arrive. It is also the default StallTimeout.
-const maxBodyTime = 60 * time.Second
+// maxBodyTime is the longest that a request's body may take to arrive. No endpoint uses a body, and a client that withholds one
+// occupies a connection that a download may need.
+const maxBodyTime = 250 * time.Millisecond
 
 func (c Config) withDefaults() Config {
 	if c.Beans == nil {
@@ -164,7 +166,7 @@ func (c Config) withDefaults() Config {
 		c.Page = func() Page { return Page{Health: health(), InQuorum: inQuorum()} }
 	}
 	if c.StallTimeout <= 0 {
-		c.StallTimeout = maxBodyTime
+		c.StallTimeout = time.Minute
 	}
 	if c.MaxDownloads <= 0 {
 		c.MaxDownloads = 384

@@ -17,7 +17,7 @@ import (
 type Options struct {
 	FS   vfs.FS
 	Root string // absolute path of the journal's directory, <edits.dir>/<jid>
-	// CurrentPerm is set on current/ by Format (dfs.journalnode.edits.dir.perm); 0 leaves it to the umask, as 2.7 does.
+	// CurrentPerm is set on current/ by Format (dfs.journalnode.edits.dir.perm); 0 leaves it to the umask.
 	CurrentPerm fs.FileMode
 	LockOwner   string           // "pid@host", written into in_use.lock for operators to read
 	Now         func() time.Time // dates the comment line of VERSION

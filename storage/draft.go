@@ -98,5 +98,8 @@ func (f Files) Place(why Reason, w *Draft, to string) error {
 	if w.err != nil || !w.finished {
 		return cmp.Or(w.err, illegalState("%s is not whole and durable", w.path))
 	}
+	if err := narrowTo(f.fs, w.path, to); err != nil {
+		return err
+	}
 	return f.Move(why, w.path, to)
 }

@@ -180,6 +180,9 @@ func (d *Dir) promote(r PaxosRecord, tmp string) error {
 		return err
 	}
 	d.statusOf(name).failed() // the segment is unverified until it is known which file has its name
+	if err := narrowTo(d.fs, tmp, d.SegmentPath(name)); err != nil {
+		return err
+	}
 	rename := func() error { return d.alter(why, renaming(d.fs, tmp, d.SegmentPath(name))) }
 	err := d.changeSynced(rename, func(segs []Segment) []Segment {
 		return With(segs, Segment{First: r.Start, Last: InvalidTxID, InProgress: true, Name: name})

@@ -61,7 +61,7 @@ func (d *Dir) BeginRewrite(s Segment) *Rewrite {
 	if r.err != nil || copiedIn || !d.roomToCopy(r.info.Size()) {
 		return r
 	}
-	if target, err := d.createRewriteCopy(); err == nil {
+	if target, err := d.createRewriteCopy(r.info.Mode().Perm() | 0o600); err == nil {
 		r.target = target
 	} else if !vfs.NoSpace(err) {
 		r.err = err
@@ -70,13 +70,13 @@ func (d *Dir) BeginRewrite(s Segment) *Rewrite {
 }
 
 // createRewriteCopy creates the file for the copy. It never reuses an existing file, as a stopped Rewrite may still be writing to that file.
-func (d *Dir) createRewriteCopy() (vfs.File, error) {
+func (d *Dir) createRewriteCopy(perm fs.FileMode) (vfs.File, error) {
 	const flag = os.O_RDWR | os.O_CREATE | os.O_EXCL
 	path := d.SegmentPath(rewriteCopyName)
-	f, err := d.data.OpenFile(path, flag, 0o666)
+	f, err := d.data.OpenFile(path, flag, perm)
 	if errors.Is(err, fs.ErrExist) {
 		if err = d.RemoveIfThere(path); err == nil {
-			return d.data.OpenFile(path, flag, 0o666)
+			return d.data.OpenFile(path, flag, perm)
 		}
 	}
 	return f, err

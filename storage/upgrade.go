@@ -62,7 +62,7 @@ func (d *Dir) preUpgrade() error {
 	if err := d.renameInRoot(OnCall("doPreUpgrade"), CurrentName, PreviousTmpName); err != nil {
 		return err
 	}
-	if err := MkdirDurable(d.fs, d.CurrentDir()); err != nil {
+	if err := mkdirLike(d.fs, d.CurrentDir(), tmp); err != nil {
 		return err
 	}
 	entries, err := d.fs.ReadDir(tmp)

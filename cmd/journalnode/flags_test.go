@@ -30,46 +30,46 @@ func TestCommandLineForms(t *testing.T) {
 		warns []string          // a substring of each expected warning, in order
 	}{
 		{"no sub-command", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"--config", conf(t, "a.key", "1")}
-		}, map[string]string{"a.key": "1"}, nil},
+			return nil, []string{"--config", conf(t, "dfs.ha.namenodes.a", "1")}
+		}, map[string]string{"dfs.ha.namenodes.a": "1"}, nil},
 		{"run", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"run", "--config", conf(t, "a.key", "2")}
-		}, map[string]string{"a.key": "2"}, nil},
+			return nil, []string{"run", "--config", conf(t, "dfs.ha.namenodes.a", "2")}
+		}, map[string]string{"dfs.ha.namenodes.a": "2"}, nil},
 		{"--config=DIR", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"--config=" + conf(t, "a.key", "3")}
-		}, map[string]string{"a.key": "3"}, nil},
+			return nil, []string{"--config=" + conf(t, "dfs.ha.namenodes.a", "3")}
+		}, map[string]string{"dfs.ha.namenodes.a": "3"}, nil},
 		{"HADOOP_CONF_DIR", func(t *testing.T) ([]string, []string) {
-			return []string{"HADOOP_CONF_DIR=" + conf(t, "a.key", "4")}, nil
-		}, map[string]string{"a.key": "4"}, nil},
+			return []string{"HADOOP_CONF_DIR=" + conf(t, "dfs.ha.namenodes.a", "4")}, nil
+		}, map[string]string{"dfs.ha.namenodes.a": "4"}, nil},
 		{"--config goes before HADOOP_CONF_DIR", func(t *testing.T) ([]string, []string) {
-			return []string{"HADOOP_CONF_DIR=" + conf(t, "a.key", "4")}, []string{"--config", conf(t, "a.key", "5")}
-		}, map[string]string{"a.key": "5"}, nil},
+			return []string{"HADOOP_CONF_DIR=" + conf(t, "dfs.ha.namenodes.a", "4")}, []string{"--config", conf(t, "dfs.ha.namenodes.a", "5")}
+		}, map[string]string{"dfs.ha.namenodes.a": "5"}, nil},
 		{"HADOOP_CONF_DIR that is not there", func(t *testing.T) ([]string, []string) {
 			return []string{"HADOOP_CONF_DIR=/not/there"}, nodetest.Defines(nodetest.Loopback(t.TempDir()))
 		}, nil, []string{"/not/there does not exist"}},
 		{"-D and -D of one word", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"--config", conf(t, "b.key", "old"), "-D", "a.key=x=y", "-Db.key=new", "-Dc.key="}
-		}, map[string]string{"a.key": "x=y", "b.key": "new", "c.key": ""}, nil},
+			return nil, []string{"--config", conf(t, "dfs.ha.namenodes.b", "old"), "-D", "dfs.ha.namenodes.a=x=y", "-Ddfs.ha.namenodes.b=new", "-Ddfs.ha.namenodes.c="}
+		}, map[string]string{"dfs.ha.namenodes.a": "x=y", "dfs.ha.namenodes.b": "new", "dfs.ha.namenodes.c": ""}, nil},
 		{"-D with commas, blanks and the last one wins", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"--config", conf(t), "-D", "a.key=1,2,,3", "-Db.key=p q", "-Db.key=r, s"}
-		}, map[string]string{"a.key": "1,2,,3", "b.key": "r, s"}, nil},
+			return nil, []string{"--config", conf(t), "-D", "dfs.ha.namenodes.a=1,2,,3", "-Ddfs.ha.namenodes.b=p q", "-Ddfs.ha.namenodes.b=r, s"}
+		}, map[string]string{"dfs.ha.namenodes.a": "1,2,,3", "dfs.ha.namenodes.b": "r, s"}, nil},
 		{"-D before --config", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"-D", "a.key=1", "--config", conf(t, "a.key", "2")}
-		}, map[string]string{"a.key": "1"}, nil},
+			return nil, []string{"-D", "dfs.ha.namenodes.a=1", "--config", conf(t, "dfs.ha.namenodes.a", "2")}
+		}, map[string]string{"dfs.ha.namenodes.a": "1"}, nil},
 		{"-D wins over final", func(t *testing.T) ([]string, []string) {
 			dir := t.TempDir()
-			text := strings.Replace(nodetest.SiteXML(nodetest.With(nodetest.Loopback(t.TempDir()), "a.key", "1")),
+			text := strings.Replace(nodetest.SiteXML(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.ha.namenodes.a", "1")),
 				"<value>1</value>", "<value>1</value><final>true</final>", 1)
 			nodetest.WriteFile(t, filepath.Join(dir, "hdfs-site.xml"), text)
-			return nil, []string{"--config", dir, "-Da.key=2"}
-		}, map[string]string{"a.key": "2"}, nil},
+			return nil, []string{"--config", dir, "-Ddfs.ha.namenodes.a=2"}
+		}, map[string]string{"dfs.ha.namenodes.a": "2"}, nil},
 		{"-conf after the site files, each in turn", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"--config", conf(t, "a.key", "1", "b.key", "1", "c.key", "1"),
-				"-conf", file(t, "a.key", "2", "b.key", "2"), "-conf=" + file(t, "b.key", "3"), "-Dd.key=4"}
-		}, map[string]string{"a.key": "2", "b.key": "3", "c.key": "1", "d.key": "4"}, nil},
+			return nil, []string{"--config", conf(t, "dfs.ha.namenodes.a", "1", "dfs.ha.namenodes.b", "1", "dfs.ha.namenodes.c", "1"),
+				"-conf", file(t, "dfs.ha.namenodes.a", "2", "dfs.ha.namenodes.b", "2"), "-conf=" + file(t, "dfs.ha.namenodes.b", "3"), "-Ddfs.ha.namenodes.d=4"}
+		}, map[string]string{"dfs.ha.namenodes.a": "2", "dfs.ha.namenodes.b": "3", "dfs.ha.namenodes.c": "1", "dfs.ha.namenodes.d": "4"}, nil},
 		{"-conf that is not there", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"--config", conf(t, "a.key", "1"), "-conf", "/not/there.xml"}
-		}, map[string]string{"a.key": "1"}, []string{"/not/there.xml: no such file, ignored"}},
+			return nil, []string{"--config", conf(t, "dfs.ha.namenodes.a", "1"), "-conf", "/not/there.xml"}
+		}, map[string]string{"dfs.ha.namenodes.a": "1"}, []string{"/not/there.xml: no such file, ignored"}},
 		{"as java in the hdfs script of 3.x", func(t *testing.T) ([]string, []string) {
 			return nil, slices.Concat(strings.Fields(`-Dproc_journalnode -Djava.net.preferIPv4Stack=true -Dcom.sun.management.jmxremote
 				-Xmx1g -XX:+UseG1GC -Xlog:gc*:file=/var/log/gc.log -javaagent:/opt/jmx.jar=17108:/etc/jmx.yaml
@@ -78,34 +78,34 @@ func TestCommandLineForms(t *testing.T) {
 				-Dyarn.log.dir=/var/log/hadoop -Dhadoop.log.dir=/var/log/hadoop -Dhadoop.log.file=jn.log -Dhadoop.home.dir=/opt/hadoop
 				-Dhadoop.id.str=hdfs -Dhadoop.root.logger=INFO,console -Dhadoop.policy.file=hadoop-policy.xml
 				-Dhadoop.security.logger=INFO,NullAppender org.apache.hadoop.hdfs.qjournal.server.JournalNode`),
-				nodetest.Defines(nodetest.With(nodetest.Loopback(t.TempDir()), "a.key", "1")), []string{"-conf", file(t, "b.key", "2")})
-		}, map[string]string{"a.key": "1", "b.key": "2", "hadoop.id.str": "hdfs"}, []string{"-javaagent:/opt/jmx.jar has no effect"}},
+				nodetest.Defines(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.ha.namenodes.a", "1")), []string{"-conf", file(t, "dfs.ha.namenodes.b", "2")})
+		}, map[string]string{"dfs.ha.namenodes.a": "1", "dfs.ha.namenodes.b": "2", "hadoop.id.str": "hdfs"}, []string{"-javaagent:/opt/jmx.jar has no effect"}},
 		{"as java in the hdfs script of 2.7", func(t *testing.T) ([]string, []string) {
-			return []string{"HADOOP_CONF_DIR=" + conf(t, "a.key", "1")}, strings.Fields(`-Dproc_journalnode -Xmx1000m -server
+			return []string{"HADOOP_CONF_DIR=" + conf(t, "dfs.ha.namenodes.a", "1")}, strings.Fields(`-Dproc_journalnode -Xmx1000m -server
 				-verbose:gc -agentlib:jdwp=transport=dt_socket -cp /etc/hadoop:/opt/hadoop/* -classpath /opt/more
 				-Dhadoop.log.dir=/var/log/hadoop org.apache.hadoop.hdfs.qjournal.server.JournalNode`)
-		}, map[string]string{"a.key": "1", "hadoop.log.dir": "/var/log/hadoop"}, []string{"-agentlib:jdwp has no effect"}},
+		}, map[string]string{"dfs.ha.namenodes.a": "1", "hadoop.log.dir": "/var/log/hadoop"}, []string{"-agentlib:jdwp has no effect"}},
 		{"as hdfs journalnode, and an empty variable", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"journalnode", "--config", conf(t, "a.key", "1"), "", "-Da.key=2"}
-		}, map[string]string{"a.key": "2"}, nil},
+			return nil, []string{"journalnode", "--config", conf(t, "dfs.ha.namenodes.a", "1"), "", "-Ddfs.ha.namenodes.a=2"}
+		}, map[string]string{"dfs.ha.namenodes.a": "2"}, nil},
 		{"as hdfs --config DIR journalnode", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"--config", conf(t, "a.key", "1"), "journalnode", "-D", "b.key=2", "--"}
-		}, map[string]string{"a.key": "1", "b.key": "2"}, nil},
+			return nil, []string{"--config", conf(t, "dfs.ha.namenodes.a", "1"), "journalnode", "-D", "dfs.ha.namenodes.b=2", "--"}
+		}, map[string]string{"dfs.ha.namenodes.a": "1", "dfs.ha.namenodes.b": "2"}, nil},
 		{"hdfs journalnode start, as in a Helm chart", func(t *testing.T) ([]string, []string) {
-			return []string{"HADOOP_CONF_DIR=" + conf(t, "a.key", "1")}, []string{"hdfs", "journalnode", "start"}
-		}, map[string]string{"a.key": "1"}, []string{"start has no effect"}},
+			return []string{"HADOOP_CONF_DIR=" + conf(t, "dfs.ha.namenodes.a", "1")}, []string{"hdfs", "journalnode", "start"}
+		}, map[string]string{"dfs.ha.namenodes.a": "1"}, []string{"start has no effect"}},
 		{"start after the class name, as Hadoop's scripts pass it", func(t *testing.T) ([]string, []string) {
 			return []string{"HADOOP_CONF_DIR=" + conf(t)}, strings.Fields(
-				"-Dproc_journalnode -Xmx1g org.apache.hadoop.hdfs.qjournal.server.JournalNode start -Da.key=1")
-		}, map[string]string{"a.key": "1"}, []string{"start has no effect"}},
+				"-Dproc_journalnode -Xmx1g org.apache.hadoop.hdfs.qjournal.server.JournalNode start -Ddfs.ha.namenodes.a=1")
+		}, map[string]string{"dfs.ha.namenodes.a": "1"}, []string{"start has no effect"}},
 		{"-format with a NameNode's options", func(t *testing.T) ([]string, []string) {
-			return nil, []string{"-format", "-clusterId", "CID-1", "-force", "-nonInteractive", "--config", conf(t, "a.key", "1")}
-		}, map[string]string{"a.key": "1"}, []string{"-format has no effect", "-clusterId has no effect", "-force has no effect",
+			return nil, []string{"-format", "-clusterId", "CID-1", "-force", "-nonInteractive", "--config", conf(t, "dfs.ha.namenodes.a", "1")}
+		}, map[string]string{"dfs.ha.namenodes.a": "1"}, []string{"-format has no effect", "-clusterId has no effect", "-force has no effect",
 			"-nonInteractive has no effect"}},
 		{"-fs and what means nothing here", func(t *testing.T) ([]string, []string) {
 			return nil, []string{"--config", conf(t), "-fs", "hdfs://x", "-jt", "y:1", "-files", "run", "-libjars=a.jar",
-				"-archives", "z.zip", "-Da.key=1"}
-		}, map[string]string{"fs.defaultFS": "hdfs://x", "a.key": "1"}, []string{"-jt has no effect", "-files has no effect",
+				"-archives", "z.zip", "-Ddfs.ha.namenodes.a=1"}
+		}, map[string]string{"fs.defaultFS": "hdfs://x", "dfs.ha.namenodes.a": "1"}, []string{"-jt has no effect", "-files has no effect",
 			"-libjars has no effect", "-archives has no effect"}},
 		{"a warning of the files comes once", func(t *testing.T) ([]string, []string) {
 			return nil, []string{"--config", conf(t, "rpc.metrics.quantile.enable", "true", "dfs.journalnode.no.such.key", "1")}

@@ -3,7 +3,6 @@ package disks
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -107,7 +106,7 @@ func takeoversOnFullDisks(t *testing.T, ctx context.Context, site *hadoop.Site) 
 	}
 	check(t, roll())
 	for _, n := range nodes {
-		n.await("healthy", func() bool { return n.health().code == http.StatusOK })
+		n.await("healthy", func() bool { return n.health().journalOK() })
 	}
 	t.Logf("in the end the reserves have %d bytes", reserves())
 }

@@ -185,6 +185,11 @@ type nodeHealth struct {
 	Journals map[string]struct{ Status, SpaceError string }
 }
 
+// journalOK ignores the node's own status, which is degraded on tmpfs.
+func (h nodeHealth) journalOK() bool {
+	return h.Journals["ns1"].Status == "ok" && h.Journals["ns1"].SpaceError == ""
+}
+
 func (n *fullNode) health() nodeHealth {
 	n.T.Helper()
 	if harness.IsControlRun() {
@@ -204,7 +209,7 @@ func (n *fullNode) health() nodeHealth {
 
 func (n *fullNode) requireHealthy() {
 	n.T.Helper()
-	if h := n.health(); !harness.IsControlRun() && (h.code != http.StatusOK || h.Journals["ns1"].SpaceError != "") {
+	if h := n.health(); !harness.IsControlRun() && !h.journalOK() {
 		n.T.Errorf("health of %s: %+v", n.j.Name, h)
 	}
 }

@@ -13,6 +13,7 @@ import (
 var leftoverNames = []string{
 	"gojn.reserve",                                   // permanent; reserves space for promises on a full disk
 	"gojn.vote",                                      // marks a wiped node; ignored once there is a writer epoch
+	"gojn.uncompared",                                // what is still to be compared with the peers
 	"gojn.next/",                                     // files for the next segment
 	"edits.sync/",                                    // downloads from peers; Java 3.x uses it too
 	"formatted.tmp/",                                 // replaces current/ during a format

@@ -222,7 +222,7 @@ func strayFiles(root string) ([]string, error) {
 		return err
 	}
 	for dir, known := range map[string]*regexp.Regexp{
-		root:                                    regexp.MustCompile(`^(current|in_use\.lock|gojn\.reserve|gojn\.next)$`),
+		root:                                    regexp.MustCompile(`^(current|in_use\.lock|gojn\.reserve|gojn\.next|gojn\.uncompared(\.tmp)?)$`),
 		filepath.Join(root, "gojn.next"):        regexp.MustCompile(`^(segment|epoch)$`),
 		filepath.Join(root, "current"):          journalFiles,
 		filepath.Join(root, "current", "paxos"): regexp.MustCompile(`^\d+$`),

@@ -166,7 +166,11 @@ func (n Node) faults() (list fault.List) {
 	if n.Overlap != nil {
 		add(fault.Overlap, "has the overlapping segments "+n.Overlap.Older+" and "+n.Overlap.Newer)
 	}
-	return append(list, n.NodeFaults...)
+	list = append(list, n.NodeFaults...)
+	if n.Health != nil && n.Health.Volatile != "" {
+		list = append(list, fault.Volatile.Errorf("%s", n.Health.Volatile))
+	}
+	return list
 }
 
 // NodeJournals converts the node's state to the form that package quorum uses to plan the undoing of a format.

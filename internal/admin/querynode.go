@@ -15,7 +15,6 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
-	"gojn/internal/fault"
 	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
@@ -200,10 +199,7 @@ func (n *Node) applyHealth(ctx context.Context, client servlet.Client, reported 
 	n.Kind = Gojn
 	n.Release = reported.Release
 	n.Writing = WritingNo
-	// An overlap concerns a single journal, so it is not a fault of the whole node.
-	n.NodeFaults = slices.DeleteFunc(slices.Clone(reported.AllFaults()), func(f fault.Fault) bool {
-		return f.Kind == fault.Overlap || f.Kind == fault.SegmentDenied // These belong to one journal.
-	})
+	n.NodeFaults = reported.OwnFaults()
 	if i := slices.IndexFunc(reported.Journals, func(j health.Journal) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &reported.Journals[i]
 		n.Votes = n.Formatted && n.Health.VoteError == ""

@@ -18,9 +18,7 @@ func (d *Daemon) beans(process *jmx.Process, conf hadoopconf.HTTPServer) []jmx.B
 // beansWithRPC is like beans, but the caller supplies the RPC server's beans.
 func (d *Daemon) beansWithRPC(process *jmx.Process, conf hadoopconf.HTTPServer, rpc []jmx.Bean) []jmx.Bean {
 	beans := slices.Concat(d.node.Beans(d.info), d.reporter.ClosedJournalBeans(), jnserver.WriterBeans(d.peerWatch.Health()))
-	if d.syncer != nil {
-		beans = append(beans, d.syncer.Beans()...)
-	}
+	beans = append(beans, d.syncer.Beans()...)
 	beans = slices.Concat(beans, rpc, []jmx.Bean{d.access.Bean(d.info.HostName)}, process.Beans(time.Now()))
 	if conf.Metrics {
 		beans = append(beans, d.http.Bean(process.Name, process.Hostname, d.webPort()))

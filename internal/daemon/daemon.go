@@ -48,7 +48,7 @@ type Daemon struct {
 	startTime  time.Time
 
 	peers       *peers.Peers
-	syncer      *syncer.Syncer // nil if dfs.journalnode.enable.sync is false
+	syncer      *syncer.Syncer
 	opener      *journalOpener
 	peerWatch   *peerwatch.Watch
 	selfWatch   *monitor.SelfWatch
@@ -168,9 +168,7 @@ func (d *Daemon) initNode(
 		config.Named = append(config.Named, j.ID)
 	}
 	d.node = jnserver.NewNode(config)
-	if s.Sync.Enabled {
-		d.syncer = syncer.New(syncerConfig(s, d.node, d.peers, fetchers, log))
-	}
+	d.syncer = syncer.New(syncerConfig(s, d.node, d.peers, fetchers, log))
 	d.opener = newJournalOpener(d.node, configured, d.stopping.Load, log)
 	d.selfWatch = monitor.NewSelfWatch(monitor.SelfWatchConfig{
 		Node:      d.node,
@@ -239,13 +237,7 @@ func (d *Daemon) backgroundTasks(s *hadoopconf.JournalNode, log *slog.Logger) []
 		d.selfWatch.Run,
 		func(ctx context.Context) { d.access.Run(ctx, d.peers.OwnHosts) },
 		func(ctx context.Context) { WarnIfUnreachable(ctx, s, d.peers, log) },
-		func(ctx context.Context) {
-			if d.syncer != nil {
-				d.syncer.Run(ctx)
-			} else {
-				syncer.Watch(ctx, d.node, log)
-			}
-		},
+		d.syncer.Run,
 	}
 }
 

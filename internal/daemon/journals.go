@@ -35,7 +35,7 @@ func (o Options) nodeConfig(
 			Fetcher:      fetchers.Fetcher(s.ImageTransferTimeout),
 			Within:       context.WithTimeout,
 			Events:       monitor.LogEvents(log),
-			CurrentPerm:  s.EditsDirPerm, // if zero, the umask determines the mode
+			CurrentPerm:  s.EditsDirPerm,
 			LockOwner:    jnserver.LockOwner(),
 			SyncedWrites: s.NoEditLogChannelFlush,
 			WatchFiles:   true,
@@ -45,6 +45,7 @@ func (o Options) nodeConfig(
 		EditsDir:              s.EditsDir,
 		EditsDirByNameservice: s.EditsDirByNameservice,
 		EditsDirSpare:         s.EditsDirUnused(),
+		CheckNewJournal:       checkNewJournal,
 		EditsCache:            CacheBytes(s.Cache),
 		HTTPURL:               webURL,
 		HTTPPort:              port,
@@ -99,13 +100,19 @@ func (d *Daemon) newPeers(
 func syncerConfig(
 	s *hadoopconf.JournalNode, node *jnserver.Node, others *peers.Peers, fetchers *security.Fetchers, log *slog.Logger,
 ) syncer.Config {
+	// The keys for syncing are not read if it is disabled, but the comparison with the peers still needs these times.
+	interval, timeout := cmp.Or(s.Sync.Interval, 2*time.Minute), s.Sync.Timeout
+	if !s.Sync.Enabled {
+		timeout = s.ImageTransferTimeout
+	}
 	return syncer.Config{
 		Node:      node,
 		Peers:     others,
-		Fetcher:   fetchers.Fetcher(s.Sync.Timeout),
-		Interval:  s.Sync.Interval,
+		Fetcher:   fetchers.Fetcher(timeout),
+		Interval:  interval,
 		Bandwidth: s.Sync.Bandwidth,
 		Format:    s.Sync.Format,
+		NoFetch:   !s.Sync.Enabled,
 		Logger:    logging.Named(log, logging.Syncer),
 	}
 }

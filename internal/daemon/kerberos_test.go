@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"gojn/hadooprpc"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
@@ -17,6 +19,7 @@ import (
 	"gojn/internal/security/kerberos/kerberostest"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
+	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
 )
 
@@ -258,7 +261,8 @@ func TestSecureRealmFromJVMProperties(t *testing.T) {
 // it has no peers. It still accepts edits, rejects unauthenticated downloads, and passes its probes.
 func TestSecureLoginFails(t *testing.T) {
 	r := newRealm(t)
-	n := r.writeEdits(r.startNode("dfs.journalnode.rpc-address", "h1:0", "dfs.journalnode.rpc-bind-host", "127.0.0.1"))
+	n := r.writeEdits(r.startNode("dfs.journalnode.rpc-address", "h1:0", "dfs.journalnode.rpc-bind-host", "127.0.0.1",
+		"dfs.namenode.kerberos.principal", "nn/h2@EXAMPLE.COM"))
 	n.log.Await(t, nil, 1, "level=ERROR", "the node cannot log in", "lists no KDC")
 	for page, want := range map[string]struct {
 		status int
@@ -305,5 +309,36 @@ func TestLoginsAreAudited(t *testing.T) {
 		if !slices.EqualFunc(got, want, matches) {
 			t.Errorf("%s: got %q, want %q", release, got, want)
 		}
+	}
+}
+
+// TestSecureRPCWithoutAuthorization: with Kerberos but without hadoop.security.authorization, only those who may download edits can
+// change a journal or read its edits by RPC. Everyone with a ticket can still ask for its state.
+func TestSecureRPCWithoutAuthorization(t *testing.T) {
+	r := newRealm(t)
+	n := r.startNode("dfs.nameservices", "ns1", "dfs.namenode.kerberos.principal", "nn/_HOST@EXAMPLE.COM", "dfs.namenode.rpc-address", "h2:8020",
+		"hadoop.security.auth_to_local", "DEFAULT", "dfs.ha.tail-edits.in-progress", "true",
+		"hadoop.proxyuser.alice.users", "*", "hadoop.proxyuser.alice.hosts", "*")
+	r.writeEdits(n)
+	calls := map[string]func(*nodetest.Client) error{
+		"format":          (*nodetest.Client).ForceFormat,
+		"startLogSegment": func(c *nodetest.Client) error { return c.StartSegment(4) },
+		"getJournaledEdits": func(c *nodetest.Client) error {
+			request := &pb.GetJournaledEditsRequestProto{Jid: c.ID(), SinceTxId: proto.Uint64(1), MaxTxns: proto.Uint32(1)}
+			return c.Call("getJournaledEdits", request, &pb.GetJournaledEditsResponseProto{})
+		},
+	}
+	for _, stranger := range []caller{{name: "alice"}, {name: "nn/other"}, {name: "alice", impersonate: "jn"}} {
+		for method, call := range calls {
+			c, err := r.dial(n, stranger)
+			nodetest.Must(t, err)
+			_, err = c.State()
+			nodetest.Must(t, err)
+			wantError(t, stranger.name, call(c), "may not call "+method)
+		}
+	}
+	for _, name := range []string{"nn/h2", "jn/h9"} {
+		c, err := r.dial(n, caller{name: name})
+		nodetest.Must(t, errors.Join(err, calls["getJournaledEdits"](c)))
 	}
 }

@@ -261,9 +261,6 @@ func permOf(t *testing.T, dir string) int {
 	return int(info.Mode().Perm())
 }
 
-// umask returns the process's umask without changing it.
-func umask(t *testing.T) int { return int(readProcField(t, "/proc/self/status", "Umask:", 8)) }
-
 // isOpenWithDSync reports whether this process has the file open for synchronous writes.
 func isOpenWithDSync(t *testing.T, name string) bool {
 	t.Helper()

@@ -74,16 +74,15 @@ func TestKey_EnableSync(t *testing.T) {
 	for _, keys := range [][]string{nil, {"gojn.compat.release", "2.7", "dfs.journalnode.enable.sync", "true"}} {
 		n, current := startLaggingNode(t, full.addr(), keys...)
 		nodetest.Poll(t, "the segment is fetched", existsFunc(filepath.Join(current, firstSegment)))
-		if n.syncer == nil {
-			t.Errorf("%q: the syncer is off", keys)
-		}
 		nodetest.Poll(t, "it is reported", func() bool {
 			_, health := nodetest.Get(t, n.webURL+"/health")
 			return strings.Contains(health, `"missingSegments": 0`) && nodetest.Bean(t, n.webURL, "Hadoop:service=JournalNode,name=JournalNodeSync-j1")["SegmentsSynced"] == 1.0
 		})
 	}
 	for _, keys := range [][]string{{"dfs.journalnode.enable.sync", "false"}, {"gojn.compat.release", "2.7"}} {
-		if n, _ := startLaggingNode(t, full.addr(), keys...); n.syncer != nil {
+		n, current := startLaggingNode(t, full.addr(), keys...)
+		time.Sleep(1500 * time.Millisecond) // The syncer finds a new journal within a second.
+		if n.journalHealth().Sync != nil || existsFunc(filepath.Join(current, firstSegment))() {
 			t.Errorf("%q: the syncer is on", keys)
 		}
 	}

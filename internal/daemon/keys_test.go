@@ -227,14 +227,13 @@ func testNameservicesSetting(t *testing.T) {
 }
 
 func testPermSetting(t *testing.T) {
-	byUmask := 0o777 &^ umask(t)
 	for _, c := range []struct {
 		keys []string
 		want int
 	}{
 		{nil, 0o700},
 		{[]string{"dfs.journalnode.edits.dir.perm", "750"}, 0o750},
-		{[]string{"gojn.compat.release", "2.7"}, byUmask},
+		{[]string{"gojn.compat.release", "2.7"}, 0o700},
 		{[]string{"gojn.compat.release", "2.7", "dfs.journalnode.edits.dir.perm", "u=rwx,g=rx,o=x"}, 0o751},
 	} {
 		n, dir := startNode(t, c.keys...)

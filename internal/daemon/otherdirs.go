@@ -27,11 +27,13 @@ import (
 //
 // Commands pass the IDs of the journals that they operate on. Only those journals are then checked, and missing data is
 // an error even if the node has edits for other journals.
+//
+// If no other directory has the data, the rule of checkDefaultDir applies.
 func CheckEditsDirs(s *hadoopconf.JournalNode, fsys vfs.FS, ids ...string) (warnings []string, err error) {
-	if len(s.OtherDirs) == 0 {
-		return nil, nil
-	}
 	v := newDirSurvey(s, fsys)
+	if len(s.OtherDirs) == 0 {
+		return nil, v.checkDefaultDir(ids)
+	}
 	v.listAll()
 	var errs []error
 	for _, other := range s.OtherDirs {
@@ -42,6 +44,9 @@ func CheckEditsDirs(s *hadoopconf.JournalNode, fsys vfs.FS, ids ...string) (warn
 				warnings = append(warnings, conflict.text)
 			}
 		}
+	}
+	if len(errs) == 0 {
+		return warnings, v.checkDefaultDir(ids)
 	}
 	return warnings, errors.Join(errs...)
 }

@@ -70,9 +70,11 @@ func verdictOf(warnings []string, err error) string {
 }
 
 // TestCheckEditsDirs: a node without edits refuses to start if only another release's directory has a journal, or may
-// have one. A node with edits starts, with a warning.
+// have one. A node with edits starts, with a warning. A node that could only create journals in the default directory refuses too.
 func TestCheckEditsDirs(t *testing.T) {
 	const shared, release = "dfs.namenode.shared.edits.dir", "gojn.compat.release"
+	const noNewJournal = "refused: no new journal is created in Hadoop's default directory /tmp/hadoop/dfs/journalnode, " +
+		"because a reboot may erase it: set dfs.journalnode.edits.dir"
 	named := []string{shared, "qjournal://127.0.0.1:1/ns1"}
 	two := []string{"dfs.nameservices", "ns1,ns2", shared + ".ns1", "qjournal://127.0.0.1:1/ns1", shared + ".ns2", "qjournal://127.0.0.1:1/ns2"}
 	ownDir := append([]string{editsDirKey + ".ns1", "/one"}, two...)
@@ -81,14 +83,14 @@ func TestCheckEditsDirs(t *testing.T) {
 		keys, ids           []string
 		want                string
 	}{
-		{name: "a fresh site", want: "fine"},
+		{name: "a fresh site", want: noNewJournal},
 		{name: "only its own", files: journalFiles("~/ns1"), want: "fine"},
 		{name: "only the other", files: journalFiles("/core/ns1"),
 			want: "refused: journal ns1 is in /core, which the Java JournalNode of Hadoop 2.7 or 2.8 " +
 				"uses with these site files, and was not found in /tmp/hadoop/dfs/journalnode, which gojn uses: set gojn.compat.release"},
 		{name: "the other is only formatted", files: emptyJournalFiles("/core/ns1"), want: "refused"},
 		{name: "the other is being upgraded", files: "/core/ns1/previous.tmp/VERSION", want: "refused"},
-		{name: "the other is a NameNode's", files: "/core/nn/current/VERSION /core/nn/current/seen_txid /core/nn/current/fsimage_0 /core/a", want: "fine"},
+		{name: "the other is a NameNode's", files: "/core/nn/current/VERSION /core/nn/current/seen_txid /core/nn/current/fsimage_0 /core/a", want: noNewJournal},
 		{name: "an empty directory was left", files: journalFiles("/core/ns1") + "~/ns1/in_use.lock", want: "refused"},
 		{name: "an empty journal was left", files: journalFiles("/core/ns1") + emptyJournalFiles("~/ns1"), want: "refused: journal ns1 has edits in /core"},
 		{name: "a stranger's journal was left", files: journalFiles("/core/ns1") + journalFiles("~/trial"), keys: named, want: "refused"},
@@ -98,7 +100,7 @@ func TestCheckEditsDirs(t *testing.T) {
 		{name: "one of two is missing", files: journalFiles("/core/ns2") + journalFiles("~/ns1"), keys: two, want: "warned: journal ns2"},
 		{name: "a command for the missing one", files: journalFiles("/core/ns2") + journalFiles("~/ns1"), keys: two, ids: []string{"ns2"}, want: "refused"},
 		{name: "a command for the other one", files: journalFiles("/core/ns2") + journalFiles("~/ns1"), keys: two, ids: []string{"ns1"}, want: "fine"},
-		{name: "3.4 decides", files: journalFiles("/core/ns1"), keys: []string{release, "3.4"}, want: "fine"},
+		{name: "3.4 decides", files: journalFiles("/core/ns1"), keys: []string{release, "3.4"}, want: noNewJournal},
 		{name: "2.7 decides", files: journalFiles("~/ns1"), keys: []string{release, "2.7"}, want: "fine"},
 		{name: "2.10 with gojn's directory", files: journalFiles("/core/ns1"), keys: []string{release, "2.10.2"}, want: "fine"},
 		{name: "2.10 with Java's directory", files: journalFiles("~/ns1"), keys: []string{release, "2.10.2"}, want: "refused"},
@@ -106,7 +108,12 @@ func TestCheckEditsDirs(t *testing.T) {
 		{name: "a nameservice's own was ignored", files: journalFiles("~/ns1"), keys: ownDir, want: "refused"},
 		{name: "the other cannot be read", broken: "/core", want: "refused: the journals may be in /core"},
 		{name: "its journal cannot be read", files: journalFiles("/core/ns1"), broken: "/core/ns1", want: "refused: the journals may be in /core"},
-		{name: "lost+found cannot be read", files: "/core/lost+found/1", broken: "/core/lost+found", want: "fine"},
+		{name: "lost+found cannot be read", files: "/core/lost+found/1", broken: "/core/lost+found", want: noNewJournal},
+		{name: "only its nameservice has a key", keys: []string{"dfs.nameservices", "ns1", editsDirKey + ".ns1", "/one"}, want: "fine"},
+		{name: "one of two has a key", keys: ownDir, want: "fine"},
+		{name: "a command for the one with a key", keys: ownDir, ids: []string{"ns1"}, want: "fine"},
+		{name: "a command for the one without", keys: ownDir, ids: []string{"ns2"}, want: "refused: journal ns2: no new journal"},
+		{name: "the key names the default", keys: []string{editsDirKey, "/tmp/hadoop/dfs//journalnode"}, want: noNewJournal},
 		{name: "it cannot be read beside edits", files: journalFiles("~/ns1"), broken: "/core", want: "warned: the journals may be in /core"},
 		{name: "its own cannot be read", files: journalFiles("~/ns1"), broken: "/one", keys: ownDir, want: "warned"},
 	} {
@@ -128,14 +135,14 @@ func TestCheckEditsDirs(t *testing.T) {
 // TestCheckEditsDirs_DiskHangs: if another release's directory hangs, a node with edits starts after a short delay, and
 // a node without edits refuses to start.
 func TestCheckEditsDirs_DiskHangs(t *testing.T) {
-	s, _ := configWithDirInCoreSite(t)
+	s, _ := configWithDirInCoreSite(t, "dfs.nameservices", "ns1", editsDirKey+".ns1", "/one")
 	for _, c := range []struct {
 		files, hangs, want string
 		takes              time.Duration
 	}{
-		{journalFiles("~/ns1"), "/core", "warned", listTimeout},
+		{journalFiles("/one/ns1"), "/core", "warned", listTimeout},
 		{"", "/core", "refused", openTimeout},
-		{"", "/tmp", "fine", 0},
+		{"", "/one", "fine", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			fsys := memfs.Inject(memFSWithFiles(t, c.files), func(op memfs.Op) error {

@@ -26,11 +26,13 @@ const (
 	NoReserve          Kind = "noReserve"
 	AwaitsRoll         Kind = "awaitsRoll"
 	Overlap            Kind = "overlappingSegments"
+	Diverged           Kind = "diverged"      // another node's edit log contradicts this node's
 	SegmentDenied      Kind = "segmentDenied" // the node may not read a finalized segment
 	Damaged            Kind = "damagedSegment"
 	LacksSegments      Kind = "lacksSegments"
 	NoTicket           Kind = "noTicket"
 	NoDownloads        Kind = "noDownloads"
+	Volatile           Kind = "volatile" // a reboot may erase the journal
 )
 
 // Unit is the name of the JournalNode's systemd service in both Apache Bigtop's packages and gojn's.
@@ -90,11 +92,13 @@ var kindTable = []kindInfo{
 	{NoReserve, Doubtful, "low disk space", makeRoom},
 	{AwaitsRoll, Doubtful, "waiting for an edit log roll", Remedy{}},
 	{Overlap, Minor, "overlapping segments", Remedy{}},
+	{Diverged, Minor, "edit logs have diverged", Remedy{}},
 	{SegmentDenied, Minor, "unreadable segment", Remedy{Command: runCheck.Command, Note: "then run the fix that it prints"}},
 	{Damaged, Minor, "damaged segment", repairOnline},
 	{LacksSegments, Minor, "lacks segments", repairOnline},
 	{NoTicket, Minor, "no Kerberos ticket", runCheck},
 	{NoDownloads, Minor, "segment downloads fail", runCheck},
+	{Volatile, Minor, "a reboot may erase the edits", Remedy{}},
 }
 
 // Roll is the instruction to roll the edit log, worded to complete the sentence of a remedy.

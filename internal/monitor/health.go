@@ -2,8 +2,10 @@ package monitor
 
 import (
 	"errors"
+	"path"
 	"slices"
 
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/fault"
 	"gojn/jnserver/extension/inspect"
 	"gojn/jnserver/health"
@@ -39,23 +41,36 @@ func (r *Reporter) health(closed map[string]inspect.ClosedJournal) health.Node {
 			h.Journals[i].Locked = s.State != storage.NonExistent
 			h.Journals[i].Discarded = s.Discarded
 			h.Journals[i].Overlap = storage.FindOverlap(s.Segments, s.HighestIn)
+			h.Journals[i].Conflicts = r.Syncer.Conflicts(j.ID())
+			h.Journals[i].Volatile = whyVolatile(h.Journals[i])
 			addFormatCopies(&h.Journals[i], j.Kept())
 		}
 	}
 	for _, name := range r.Startup.Overdue() {
 		markNotOpen(&h, name)
 	}
-	if r.Syncer != nil {
-		for _, status := range r.Syncer.Status() {
-			if i := journalIndex(h, status.JournalID); i >= 0 {
-				h.Journals[i].Sync = syncHealth(status)
-			}
+	for _, status := range r.Syncer.Status() {
+		if i := journalIndex(h, status.JournalID); i >= 0 {
+			h.Journals[i].Sync = syncHealth(status)
 		}
 	}
 	for i := range h.Journals {
 		h.Journals[i].ConvertToUTC()
 	}
 	return h
+}
+
+// whyVolatile returns the reason why a reboot may erase a journal, or "" if there is none.
+func whyVolatile(h health.Journal) string {
+	switch dir := path.Dir(h.Directory); {
+	case !h.Formatted:
+		return ""
+	case h.Space != nil && h.Space.InMemory:
+		return "the edits directory " + dir + " is on a file system in memory, so a reboot erases the journal"
+	case dir == hadoopconf.DefaultEditsDir():
+		return "the edits directory is Hadoop's default, " + dir + ", so a reboot may erase the journal"
+	}
+	return ""
 }
 
 // addFormatCopies records in h the backup copies that were saved before the journal was reformatted. It also sets

@@ -19,7 +19,7 @@ type Reporter struct {
 	Startup   StartupProgress
 	SelfWatch *SelfWatch
 	Peers     *peerwatch.Watch
-	Syncer    *syncer.Syncer // nil if dfs.journalnode.enable.sync is false
+	Syncer    *syncer.Syncer
 	Access    *security.Access
 	ServerTLS *ssl.NodeServer // nil if HTTPS is disabled
 	ClientTLS *ssl.NodeClient

@@ -4,7 +4,6 @@ import (
 	"path"
 	"slices"
 
-	"gojn/internal/fault"
 	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
@@ -45,10 +44,10 @@ func (r *Reporter) Metrics() Scrape {
 		if isClosed {
 			snapshots[h.JournalID] = &c.Snapshot
 		}
-		// Overlapping and unreadable segments make the journal unhealthy here but not in /health, because an alert, unlike
-		// a failed health check, does not restart the node.
-		if h.Overlap != nil {
-			h.Faults = h.Faults.With(fault.Overlap, fault.Overlap.Errorf("%s", h.Overlap))
+		// These faults make the journal unhealthy here but not in /health, because an alert, unlike a failed health check,
+		// does not restart the node.
+		for _, f := range h.NodeFaults() {
+			h.Faults = h.Faults.With(f.Kind, f)
 		}
 		journalInQuorum := slices.ContainsFunc(inQuorum.Journals, func(q servlet.JournalInQuorum) bool {
 			return q.JournalID == h.JournalID && q.InQuorum

@@ -43,6 +43,7 @@ func (r *Access) Run(ctx context.Context, dialed func(context.Context) (hosts []
 	if r.identity != nil {
 		running.Go(func() { r.identity.watch(ctx) })
 		running.Go(func() { r.http.autoPolicy.watch(ctx, dialed) })
+		running.Go(func() { runPeriodically(ctx, time.Minute, nil, func() { r.rpc.editUsers.resolve(ctx) }) })
 	}
 	runPeriodically(ctx, resolveInterval, nil, func() { r.rpc.retryFailedHosts(ctx) })
 	r.rpc.groups.Close()

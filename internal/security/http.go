@@ -11,9 +11,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/logging"
-	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
-	"gojn/internal/security/kerberos"
 	"gojn/servlet"
 )
 
@@ -38,8 +36,7 @@ type httpAccess struct {
 	admins        authorize.ACL
 	groups        func(ctx context.Context, user string) []string
 	shortName     func(principal string) (string, error) // nil without Kerberos, in which case anyone may read segments
-	ownPrincipal  string
-	nameNodes     []hadoopconf.NameNode
+	editUsers     *editUsers
 	log           *slog.Logger
 	limitedLog    *logging.Limited
 }
@@ -118,11 +115,7 @@ func (a *httpAccess) filterFor(ctx context.Context, page string, forAdmins bool)
 	return a.defaultFilter
 }
 
-// MayFetch implements servlet.Access. With Kerberos, only NameNodes and clients with the same short name as this node,
-// such as other JournalNodes, may download segments (GetJournalEditServlet.isValidRequestor).
-//
-// Depending on the release, Hadoop compares the NameNodes' principals with either the client's full principal or its
-// short name. MayFetch accepts both, so that a NameNode need not be mapped to this node's short name.
+// MayFetch implements servlet.Access. With Kerberos, only editUsers may download segments.
 func (a *httpAccess) MayFetch(r *http.Request) *servlet.Denial {
 	if a.shortName == nil {
 		return nil
@@ -132,15 +125,8 @@ func (a *httpAccess) MayFetch(r *http.Request) *servlet.Denial {
 		return a.deny(r, http.StatusInternalServerError,
 			"getedit failed. java.io.IOException: Security enabled but user not authenticated by filter")
 	}
-	own, err := a.shortName(a.ownPrincipal)
-	if err == nil && user.Short == own {
+	if a.editUsers.include(user.Principal, user.Short, clientAddress(r)) {
 		return nil
-	}
-	for _, node := range a.nameNodes {
-		principal, _ := kerberos.WithOwnName(r.Context(), node.Principal, node.Host) // a failed DNS lookup is retried on the next request
-		if principal == user.Principal || principal == user.Short {
-			return nil
-		}
 	}
 	return a.deny(r, http.StatusForbidden, "Only Namenode and another JournalNode may access this servlet")
 }

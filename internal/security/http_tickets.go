@@ -52,8 +52,7 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 		return a, nil
 	}
 	a.shortName = id.shortName
-	a.ownPrincipal = id.principal
-	a.nameNodes = s.Security.NameNodes
+	a.editUsers = rpc.editUsers
 	a.nameFilter = byName
 	required := web.Kerberos || web.EditsNeedTicket == hadoopconf.TicketAlways
 	if required || web.EditsNeedTicket == hadoopconf.TicketAuto {

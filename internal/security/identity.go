@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/shell"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
@@ -53,9 +54,6 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 		return nil, err
 	}
 	id.login = kerberos.NewLogin(id.principal, id.keytab, conf)
-	if !s.Authorization.Enabled {
-		log.Warn("hadoop.security.authorization is false: every client with a Kerberos ticket may write and format journals")
-	}
 	if slices.Contains(conf.Types(krb5conf.ForSessions), krb5conf.RC4) {
 		log.Warn("krb5.conf permits RC4 session keys, which are insecure: " +
 			"give all principals AES keys, and list only AES types in permitted_enctypes")
@@ -85,7 +83,7 @@ func (id *identity) openKeytab(setting hadoopconf.Setting, pattern, host string)
 	case errors.Is(err, os.ErrPermission):
 		return nil, "", keyError(err.Error(), "make the JournalNode user the keytab's owner, and set mode 0400", err)
 	case err != nil:
-		return nil, "", keyError(err.Error(), "create a keytab with kadmin: ktadd -k "+setting.Value+" "+principal, err)
+		return nil, "", keyError(err.Error(), "create a keytab with kadmin: ktadd -k "+shell.Quote(setting.Value)+" "+shell.Quote(principal), err)
 	case errDNS != nil && (!keytab.Has(principal) || qualifiedHost(keytab, principal) != ""):
 		return nil, "", fmt.Errorf("cannot expand _HOST in %s because the DNS lookup failed: %w; fix DNS, or add this host to /etc/hosts",
 			pattern, errDNS)

@@ -23,6 +23,7 @@ const maxLogKeys = 1000
 // rpcAccess decides which clients may open RPC connections, and from which hosts the HTTP port may be used.
 type rpcAccess struct {
 	identity    *identity
+	editUsers   *editUsers // nil without Kerberos
 	lists       atomic.Pointer[accessLists]
 	log         *slog.Logger
 	limitedLog  *logging.Limited
@@ -44,6 +45,11 @@ func newRPCAccess(s *hadoopconf.JournalNode, id *identity, log *slog.Logger) (*r
 	})
 	if id != nil {
 		id.login.Observe = a.ugi.recordLogin
+		a.editUsers = newEditUsers(id, s.Security.NameNodes)
+		if !s.Authorization.Enabled {
+			log.Warn("hadoop.security.authorization is false, so the rule for downloads also applies to RPC: "+
+				"a NameNode that is not listed here cannot write or read edits", "allowed", a.editUsers.String())
+		}
 	}
 	return a, a.reload(s)
 }
@@ -64,6 +70,9 @@ func (a *rpcAccess) install(server *hadooprpc.Server) {
 	server.Confine = a.lists.Load().policy != nil
 	if a.identity != nil {
 		server.Shared = allowedOnInterQJournal
+		if !server.Confine {
+			server.Restrict = a.restrict
+		}
 	}
 }
 

@@ -80,6 +80,11 @@ type Journal struct {
 	// journal's, because a health check may restart a node that has a degraded journal. Overlaps appear on all nodes
 	// together, so all would be restarted at once.
 	Overlap *storage.Overlap `json:"overlap,omitempty"`
+	// Conflicts lists the other nodes whose edit log contradicts this node's. Like an overlap, they affect only the node's
+	// Status.
+	Conflicts []Conflict `json:"conflicts,omitempty"`
+	// Volatile explains why a reboot may erase the journal. It too affects only the node's Status.
+	Volatile string `json:"volatile,omitempty"`
 
 	// The remaining fields are known only inside the node.
 
@@ -96,6 +101,21 @@ type Journal struct {
 	// Newest describes the newest segment if its file was removed, replaced, or truncated while the node was running.
 	// The segment then also appears in DamagedSegments. Otherwise Newest.Name is empty.
 	Newest DamagedSegment `json:"-"`
+}
+
+// A Conflict names a segment of this node and a segment of another node that cannot belong to the same edit log. If the
+// names are equal, the transactions differ.
+type Conflict struct {
+	Node  string `json:"node"` // the other node's RPC address
+	Here  string `json:"here"`
+	There string `json:"there"`
+}
+
+func (c Conflict) String() string {
+	if c.Here == c.There {
+		return fmt.Sprintf("%s contains other transactions than on %s", c.Here, c.Node)
+	}
+	return fmt.Sprintf("%s overlaps with %s on %s", c.Here, c.There, c.Node)
 }
 
 // A WriterCall records an RPC from an active NameNode. Client is the NameNode's address without the port.
@@ -134,6 +154,7 @@ type Space struct {
 	TotalInodes  uint64    `json:"totalInodes,omitempty"` // 0 if the file system does not report inodes
 	ReserveBytes int64     `json:"reserveBytes"`
 	AsOf         time.Time `json:"asOf"`
+	InMemory     bool      `json:"-"` // see vfs.FSInfo.InMemory
 }
 
 // A Refusal summarizes the RPCs from one client that were refused for the same cause. Call is the RPC method, Reason
@@ -180,6 +201,24 @@ func (j Journal) Summary() string {
 // node's status.
 func (j Journal) OK() bool {
 	return !slices.ContainsFunc(j.Faults, func(f fault.Fault) bool { return f.Kind != fault.SegmentDenied })
+}
+
+// NodeFaults returns the journal's faults that make only the node degraded. A restart fixes none of them.
+func (j Journal) NodeFaults() (list fault.List) {
+	const seeStatus = "%s: %s; run 'journalnode status' for the steps"
+	if j.Overlap != nil {
+		list = append(list, fault.Overlap.Errorf("%s: %s; run 'journalnode status' for the repair steps", j.JournalID, j.Overlap))
+	}
+	if len(j.Conflicts) > 0 {
+		list = append(list, fault.Diverged.Errorf(seeStatus, j.JournalID, "the edit logs have diverged: "+j.Conflicts[0].String()))
+	}
+	if denied, found := j.Faults.Find(fault.SegmentDenied); found {
+		list = append(list, denied)
+	}
+	if j.Volatile != "" {
+		list = append(list, fault.Volatile.Errorf(seeStatus, j.JournalID, j.Volatile))
+	}
+	return list
 }
 
 // OpenSegment returns the first txid of the segment that the active NameNode has open here, or 0 if there is none.

@@ -47,17 +47,18 @@ func (h Node) FailedDownloads() []Download {
 }
 
 // AllFaults returns the node-level faults, which make the node degraded without making any journal degraded. They do
-// not stop the node from accepting edits, and a restart does not fix them. They may break a standby NameNode, or a
-// recovery that needs a segment from another node.
+// not stop the node from accepting edits, and a restart does not fix them.
 func (h Node) AllFaults() (list fault.List) {
 	for _, j := range h.Journals {
-		if j.Overlap != nil && !j.Unused {
-			list = append(list, fault.Overlap.Errorf("%s: %s; run 'journalnode status' for the repair steps", j.JournalID, j.Overlap))
-		}
-		if denied, found := j.Faults.Find(fault.SegmentDenied); found && !j.Unused {
-			list = append(list, denied)
+		if !j.Unused {
+			list = append(list, j.NodeFaults()...)
 		}
 	}
+	return append(list, h.OwnFaults()...)
+}
+
+// OwnFaults returns the faults that belong to none of the node's journals.
+func (h Node) OwnFaults() (list fault.List) {
 	if h.LoginError != "" {
 		list = append(list, fault.NoTicket.Errorf("no Kerberos ticket: %s", h.LoginError))
 	}

@@ -20,15 +20,6 @@ const (
 	maxRepairBackoff = 5 * time.Minute
 )
 
-// Watch checks the node's journals until ctx is done. It detects manually added files, verifies the finalized segments
-// that were served to readers, and repairs corrupt segments. A node that does not sync missing segments calls Watch
-// instead of Run.
-func Watch(ctx context.Context, node *jnserver.Node, log *slog.Logger) {
-	runTasks(ctx, node, func(j *jnserver.Journal) []*task {
-		return []*task{checkTask(ctx, j, log.With("jid", j.ID())), repairTask(ctx, j, nil)}
-	})
-}
-
 // checkTask returns a task that detects files added to j manually and verifies the segments that j has recently served.
 func checkTask(ctx context.Context, j *jnserver.Journal, log *slog.Logger) *task {
 	limited := newLimitedLogger(log)

@@ -34,10 +34,11 @@ type journalSyncer struct {
 	// the journal's lock, but one that overlapped another would have to fsync under the lock, delaying the NameNode's
 	// writes.
 	installMu longlock.Mutex
+	// toCompare holds the latest manifests until historyTask takes them.
+	toCompare atomic.Pointer[peerManifests]
 }
 
 func (s *Syncer) newJournalSyncer(j *jnserver.Journal, configured []peers.Journal) *journalSyncer {
-	s.updateStatus(j, func(*Status) {}) // makes the journal appear in Status
 	log := s.cfg.Logger.With("jid", j.ID())
 	return &journalSyncer{Syncer: s, journal: j, configured: configured, log: log, limitedLog: newLimitedLogger(log)}
 }
@@ -70,6 +71,19 @@ func (s *journalSyncer) syncTask(ctx context.Context) *task {
 	}}
 }
 
+// manifestTask returns a task that only queries the peers' manifests, for historyTask. It replaces syncTask if nothing is to be
+// fetched, so its failures are not worth a message.
+func (s *journalSyncer) manifestTask(ctx context.Context) *task {
+	s.limitedLog = newLimitedLogger(slog.New(slog.DiscardHandler))
+	var next schedule
+	return &task{run: func() {
+		if next.due(time.Now(), s.journal.Snapshot()) {
+			_, err := s.queryManifests(ctx)
+			next.scheduleNext(time.Now(), err != nil, storage.InvalidTxID, s.cfg.Interval)
+		}
+	}}
+}
+
 // A source is a peer that has sent its manifest in the current round.
 type source struct {
 	peer     peers.Peer
@@ -87,28 +101,26 @@ func (s *journalSyncer) round(ctx context.Context) (waitingFor storage.TxID, err
 	} else {
 		s.limitedLog.Forget("listing")
 	}
-	base, err := s.journal.SyncBase()
-	if err != nil {
-		return storage.InvalidTxID, err
-	}
 	others, err := s.queryManifests(ctx)
+	s.changeStatus(func(st *Status) {
+		st.PeersAsked = others.asked
+		st.PeersAnswered = len(others.sources)
+	})
 	if err != nil {
 		return storage.InvalidTxID, err
 	}
-	waitingFor, complete, err := s.fetchOffered(ctx, base, others)
+	waitingFor, complete, err := s.fetchOffered(ctx, others)
 	if complete {
 		// A download may have replaced a local in-progress segment that conflicted with other missing segments, so make
 		// a second pass.
-		waitingFor, _, err = s.fetchOffered(ctx, base, others)
+		waitingFor, _, err = s.fetchOffered(ctx, others)
 	}
 	return waitingFor, err
 }
 
 // fetchOffered downloads the missing segments that the peers' manifests list. The complete result reports whether there
 // was at least one segment to download and all were installed. See round for the meaning of waitingFor.
-func (s *journalSyncer) fetchOffered(
-	ctx context.Context, base fetch.SyncBase, others peerManifests,
-) (waitingFor storage.TxID, complete bool, err error) {
+func (s *journalSyncer) fetchOffered(ctx context.Context, others peerManifests) (waitingFor storage.TxID, complete bool, err error) {
 	plan, err := s.journal.PlanSync(others.offers)
 	if err != nil {
 		return storage.InvalidTxID, false, err
@@ -127,7 +139,7 @@ func (s *journalSyncer) fetchOffered(
 	if !others.trusted {
 		plan.Fetch, unlisted = s.withoutReplacements(plan.Fetch)
 	}
-	fetched, err := s.fetchAll(ctx, base, plan, others.sources)
+	fetched, err := s.fetchAll(ctx, others.base, plan, others.sources)
 	complete = err == nil && fetched > 0 && fetched == len(plan.Fetch)
 	return waitingFor, complete, cmp.Or(err, unlisted)
 }
@@ -153,6 +165,8 @@ func (s *journalSyncer) withoutReplacements(missing []fetch.MissingSegment) (_ [
 
 // peerManifests holds the manifests that the peers have sent in one round.
 type peerManifests struct {
+	base    fetch.SyncBase // taken before the peers were queried
+	asked   int            // the number of peers
 	sources []*source
 	offers  []fetch.SyncOffer // offers[i] is the manifest of sources[i]
 	// trusted is set if the peers are known to belong to this node's cluster, because this node appears in the same
@@ -168,13 +182,10 @@ var errOtherCluster = errors.New("this node is not among the JournalNodes in dfs
 // queryManifests requests the manifests of all peers concurrently. It returns an error if the peers are unknown, if all
 // of them fail, or if they turn out to belong to another cluster.
 func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, err error) {
-	others := 0
-	defer func() {
-		s.changeStatus(func(st *Status) {
-			st.PeersAsked = others
-			st.PeersAnswered = len(a.sources)
-		})
-	}()
+	if a.base, err = s.journal.SyncBase(); err != nil {
+		return a, err
+	}
+	defer func() { s.toCompare.Store(new(a)) }()
 	ref := s.journalRef(s.journal.ID(), s.configured)
 	list, err := s.cfg.Peers.Of(ctx, ref)
 	if err != nil {
@@ -199,7 +210,7 @@ func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, er
 		if errors.Is(errs[i], peers.ErrMyself) {
 			continue
 		}
-		others++
+		a.asked++
 		key := "asking " + peer.String()
 		if errs[i] != nil {
 			s.limitedLog.LogCause(slog.LevelWarn, key, string(javaerr.ClassOf(errs[i])),
@@ -215,7 +226,7 @@ func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, er
 	}
 	a.trusted = s.trustPeers || list.HasSelf(errs)
 	switch {
-	case others > 0 && len(a.sources) == 0:
+	case a.asked > 0 && len(a.sources) == 0:
 		return a, errors.New("no other JournalNode has returned its list of segments")
 	case !a.trusted && !slices.ContainsFunc(errs, mayBeSelf):
 		s.limitedLog.Log(slog.LevelWarn, "elsewhere", "segments that are missing here are not fetched", "error", errOtherCluster)

@@ -8,6 +8,7 @@ import (
 
 	"gojn/internal/base/jmx"
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/storage"
 )
 
@@ -50,7 +51,7 @@ func (s *Syncer) Status() []Status {
 	for _, jid := range slices.Sorted(maps.Keys(s.status)) {
 		st := *s.status[jid]
 		snapshot := s.journals[jid].Snapshot()
-		st.Disputed += len(snapshot.Disputes)
+		st.Disputed += len(snapshot.Disputes) + len(s.conflicts[jid])
 		for _, bad := range snapshot.Bad {
 			if errors.Is(bad.NotRepaired, storage.ErrDisputed) {
 				st.Disputed++
@@ -59,6 +60,13 @@ func (s *Syncer) Status() []Status {
 		list = append(list, st)
 	}
 	return list
+}
+
+// Conflicts returns the peers whose history contradicted that of a journal in the last round. It never blocks on I/O.
+func (s *Syncer) Conflicts(jid string) []health.Conflict {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.conflicts[jid]
 }
 
 // Beans returns a bean Hadoop:service=JournalNode,name=JournalNodeSync-<jid> for each journal. The Java JournalNode has

@@ -1,6 +1,6 @@
 // Package syncer downloads missing finalized segments from the other JournalNodes, like the JournalNodeSyncer of Hadoop
-// 3.x. It also schedules the repair of corrupt segments (repair.go). Package fetch decides which segments
-// are missing and whether a download may be installed.
+// 3.x. It also schedules the repair of corrupt segments (repair.go), and compares the node's history with its peers'
+// (history.go). Package fetch decides which segments are missing and whether a download may be installed.
 //
 // Each journal is synced in rounds (round.go). The first round runs as soon as the journal is open and formatted. Later
 // rounds run every dfs.journalnode.sync.interval, or sooner after a failure or when a new gap appears (schedule.go).
@@ -24,6 +24,7 @@ import (
 
 	"gojn/internal/base/logging"
 	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/peers"
 	"gojn/storage"
@@ -54,6 +55,9 @@ type Config struct {
 	// Format enables formatting a configured but unformatted journal with the storage info of a peer on which the
 	// journal is in use (dfs.journalnode.enable.sync.format in Hadoop 3.5).
 	Format bool
+	// NoFetch disables Format and the download of missing segments (dfs.journalnode.enable.sync is false). Segments are still
+	// repaired and compared.
+	NoFetch bool
 	// Downloads is the maximum number of concurrent downloads in a journal's sync round. The default is 4.
 	Downloads int
 	Logger    *slog.Logger
@@ -73,9 +77,10 @@ type Syncer struct {
 	cfg     Config
 	limiter *rate.Limiter
 
-	mu       sync.Mutex                   // guards the maps below and each Status; held only briefly
-	status   map[string]*Status           // keyed by journal ID
-	journals map[string]*jnserver.Journal // has the same keys as status
+	mu        sync.Mutex                   // guards the maps below and each Status; held only briefly
+	status    map[string]*Status           // keyed by journal ID
+	journals  map[string]*jnserver.Journal // has the same keys as status
+	conflicts map[string][]health.Conflict // keyed by journal ID
 }
 
 // New returns a Syncer that is idle until Run or Once is called.
@@ -87,10 +92,11 @@ func New(cfg Config) *Syncer {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	return &Syncer{
-		cfg:      cfg,
-		limiter:  newLimiter(cfg.Bandwidth),
-		status:   make(map[string]*Status),
-		journals: make(map[string]*jnserver.Journal),
+		cfg:       cfg,
+		limiter:   newLimiter(cfg.Bandwidth),
+		status:    make(map[string]*Status),
+		journals:  make(map[string]*jnserver.Journal),
+		conflicts: make(map[string][]health.Conflict),
 	}
 }
 
@@ -98,6 +104,10 @@ func New(cfg Config) *Syncer {
 // disk can delay. Run must be called at most once.
 func (s *Syncer) Run(ctx context.Context) {
 	configured, errs := s.cfg.Peers.Journals()
+	if s.cfg.NoFetch {
+		s.runWithoutFetching(ctx, configured)
+		return
+	}
 	for _, err := range errs {
 		s.cfg.Logger.Warn(
 			"not all other JournalNodes are known: correct the configuration so that missing segments can be fetched from every node",
@@ -106,7 +116,7 @@ func (s *Syncer) Run(ctx context.Context) {
 	if len(configured) == 0 {
 		s.cfg.Logger.Info(
 			"no other JournalNodes are configured (dfs.namenode.shared.edits.dir): segments that are missing here are not fetched")
-		Watch(ctx, s.cfg.Node, s.cfg.Logger)
+		s.runWithoutFetching(ctx, nil)
 		return
 	}
 	var running sync.WaitGroup
@@ -118,7 +128,21 @@ func (s *Syncer) Run(ctx context.Context) {
 	}
 	runTasks(ctx, s.cfg.Node, func(j *jnserver.Journal) []*task {
 		js := s.newJournalSyncer(j, configured)
-		return []*task{js.syncTask(ctx), checkTask(ctx, j, js.log), repairTask(ctx, j, limitedFetcher{s.cfg.Fetcher, s.limiter})}
+		js.changeStatus(func(*Status) {}) // makes the journal appear in Status
+		return []*task{js.syncTask(ctx), js.historyTask(ctx), checkTask(ctx, j, js.log),
+			repairTask(ctx, j, limitedFetcher{s.cfg.Fetcher, s.limiter})}
+	})
+}
+
+// runWithoutFetching is Run for a node that does not download missing segments. Its journals do not appear in Status.
+func (s *Syncer) runWithoutFetching(ctx context.Context, configured []peers.Journal) {
+	runTasks(ctx, s.cfg.Node, func(j *jnserver.Journal) []*task {
+		js := s.newJournalSyncer(j, configured)
+		tasks := []*task{checkTask(ctx, j, js.log), repairTask(ctx, j, nil)}
+		if len(configured) > 0 {
+			tasks = append(tasks, js.manifestTask(ctx), js.historyTask(ctx))
+		}
+		return tasks
 	})
 }
 

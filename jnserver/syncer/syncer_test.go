@@ -71,7 +71,7 @@ func TestFetchedSegmentsSurviveCrash(t *testing.T) {
 		}
 		again.start()
 		advanceTime(2 * time.Minute)
-		if n := len(c.downloads()); n != 100-here {
+		if n := len(c.downloads()); n != 100-here+1 { // one is for the comparison of the histories
 			t.Errorf("%d downloads, %d segments were here", n, here)
 		}
 		if n := len(again.j.Snapshot().Segments); n != 100 {

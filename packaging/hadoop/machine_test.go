@@ -91,7 +91,7 @@ func newMachine(t *testing.T, r release) *machine {
 		touch ~/conf/log4j.properties
 		echo localhost | tee ~/conf/{workers,slaves}`)
 	nodetest.WriteFile(t, dir+"/conf/hdfs-site.xml", nodetest.SiteXML(nodetest.With(nodetest.Loopback(dir),
-		"dfs.journalnode.rpc-address", m.rpc, "dfs.journalnode.http-address", web, "a.key", "from-site")))
+		"dfs.journalnode.rpc-address", m.rpc, "dfs.journalnode.http-address", web, "dfs.ha.namenodes.a", "from-site")))
 	m.export(`JAVA_HOME=~/fakes HADOOP_LOG_DIR=~/logs HADOOP_PID_DIR=~/pids HADOOP_IDENT_STRING=hdfs HADOOP_NICENESS=$(nice)`)
 	m.export(`HADOOP_OPTS="$HADOOP_OPTS -Djava.net.preferIPv4Stack=true" HDFS_{NAME,DATA,JOURNAL}NODE_USER=$USER`)
 	t.Cleanup(func() {

@@ -100,12 +100,12 @@ func TestOptions(t *testing.T) {
 			-XX:ErrorFile=/opt/hs_err_pid%p.log -XX:OnOutOfMemoryError=/opt/killparent.sh -verbose:gc -Xloggc:/opt/gc.log
 			-Xlog:gc*:/opt/gc.log:uptime,level:filecount=10 -javaagent:/opt/exporter.jar=30006:/opt/journalnode.yaml
 			-Dcom.sun.management.jmxremote -Dcom.sun.management.jmxremote.ssl=false -Dhdp.version= -Djava.security.krb5.conf=
-			-Dhadoop.security.logger=INFO,DRFAS --add-opens java.base/java.net=ALL-UNNAMED -Da.key=from-options"`)
+			-Dhadoop.security.logger=INFO,DRFAS --add-opens java.base/java.net=ALL-UNNAMED -Ddfs.ha.namenodes.a=from-options"`)
 		m.runManualBlock("enable" + m.suffix)
 		m.run(m.daemon + " start journalnode")
 		pid := m.awaitGojn(1)
 		m.wantMemoryLimit(512 << 20)
-		_, conf := nodetest.Get(t, m.web+"/conf?name=a.key")
+		_, conf := nodetest.Get(t, m.web+"/conf?name=dfs.ha.namenodes.a")
 		m.mustContain(conf, "from-options")
 		if strings.Contains(m.log(".log")+m.log(".out"), "ignored") {
 			t.Error("an option drew a warning")

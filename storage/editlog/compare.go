@@ -43,13 +43,15 @@ func (c *Copy) Compare(o *Copy, first TxID) (Likeness, error) {
 						ErrDiffers, id, here.offset)
 				}
 				like.Frames++
-				distinctive := id > first && here.Length > MinFrameLen
-				like.Telling = like.Telling || distinctive
+				like.Telling = like.Telling || isTelling(here.Frame, first)
 			}
 		}
 	}
 	return like, nil
 }
+
+// isTelling implements the rule of Likeness.Telling for a transaction of the segment that starts at txid first.
+func isTelling(f Frame, first TxID) bool { return f.TxID > first && f.Length > MinFrameLen }
 
 // A cursor points to a frame within a run. Seeking forward is cheap; seeking backward restarts from the beginning of
 // the run.

@@ -1,7 +1,9 @@
 package vfs
 
 import (
+	"errors"
 	"fmt"
+	"os"
 
 	"golang.org/x/sys/unix"
 )
@@ -18,4 +20,21 @@ func InheritedAttrs(dir string) string {
 		text += fmt.Sprintf(" %x %v", value[:max(n, 0)], err)
 	}
 	return text
+}
+
+// GroupAndACL returns a fingerprint of whom the group permissions of a file apply to. The result is meant only for comparison. It is
+// empty in a simulated file system.
+func GroupAndACL(fsys FS, name string) (string, error) {
+	f, err := fsys.OpenFile(name, os.O_RDONLY, 0)
+	if err != nil {
+		return "", err
+	}
+	if f.OS() == nil {
+		return "", f.Close()
+	}
+	var stat unix.Stat_t
+	var acl [4 << 10]byte
+	err = unix.Fstat(int(f.OS().Fd()), &stat)
+	n, _ := unix.Fgetxattr(int(f.OS().Fd()), "system.posix_acl_access", acl[:]) // Most files have no ACL.
+	return fmt.Sprintf("%d %x", stat.Gid, acl[:max(n, 0)]), errors.Join(err, f.Close())
 }

@@ -30,6 +30,9 @@ const (
 // reserveName is the file next to current/ in which gojn reserves space in case the disk fills up.
 const reserveName = "gojn.reserve"
 
+// uncomparedName is the file in which gojn notes what it has yet to compare with its peers.
+const uncomparedName = "gojn.uncompared"
+
 // preparedName is the directory in which gojn prepares the next segment.
 const preparedName = "gojn.next"
 
@@ -40,7 +43,8 @@ const replacedPrefix = "gojn.replaced."
 // that trees can be compared, it omits:
 //
 //   - the process ID in in_use.lock, and the date on the first line of VERSION;
-//   - gojn's reserve and its extra copies of files;
+//   - gojn's own files and its extra copies of files;
+//   - the modes of the directories with edits, which Java leaves open to everyone after an upgrade and in Hadoop 2;
 //   - an empty committed-txid, which the Java JournalNode creates when it tries to read the file;
 //   - the padding of segments. The Java JournalNode's threads share one buffer for padding, so a file occasionally gets
 //     none or twice as much.
@@ -63,11 +67,13 @@ func ReadTree(root string) (Tree, error) {
 			return err
 		case entry.IsDir() && strings.HasPrefix(rel, replacedPrefix), rel == preparedName:
 			return fs.SkipDir
+		case entry.IsDir() && !strings.Contains(rel, "/"):
+			tree[rel+"/"] = "directory"
 		case entry.IsDir():
 			tree[rel+"/"] = info.Mode().Perm().String()
 		case !info.Mode().IsRegular():
 			tree[rel] = info.Mode().String()
-		case entry.Name() == committedName && info.Size() == 0, rel == reserveName:
+		case entry.Name() == committedName && info.Size() == 0, rel == reserveName, strings.HasPrefix(rel, uncomparedName):
 		default:
 			tree[rel], err = readTreeFile(name)
 		}

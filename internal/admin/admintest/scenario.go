@@ -44,6 +44,7 @@ var shorthands = map[string]string{
 	"stalled":     "Tailer.Period=180s Tailer.SinceLoad=7m Tailer.SinceCheckpoint=7m Tailer.AsksForRolls=true",
 	"stuck":       "stalled LastTxID=5 CheckpointTxID=5",
 	"overlapping": "Listed=false Segments= Overlap.Older=edits_1-5 Overlap.Newer=edits_5-10",
+	"diverged":    "Health.Conflicts.0.Node=jn1:8485 Health.Conflicts.0.Here=edits_6-10 Health.Conflicts.0.There=edits_6-10",
 	"replaced":    "Health.Replaced.User=ann Health.Replaced.Client=10.0.0.9 Health.Replaced.ClusterID=CID-1 Health.Replaced.At=1h",
 	"formatted": "empty replaced Promised=0 Namespace.ID=8 Namespace.ClusterID=CID-2 Health.Kept.0.Holds.NamespaceID=7 " +
 		"Health.Kept.0.Holds.ClusterID=CID-1 Health.Kept.0.Holds.Votes=true Health.Kept.0.Holds.Last=15",

@@ -24,7 +24,6 @@ const (
 // They may keep the node from reading a file directly from the disk, bypassing the page cache, but the node reports
 // that when it happens.
 var fileSystemRisks = map[string]string{
-	"tmpfs": cautionInMemory, "ramfs": cautionInMemory,
 	"overlay": cautionContainer, "aufs": cautionContainer,
 	"nfs": cautionNetwork, "cifs": cautionNetwork, "smb": cautionNetwork,
 	"afs": cautionNetwork, "9p": cautionNetwork, "vboxsf": cautionNetwork,
@@ -35,7 +34,12 @@ var fileSystemRisks = map[string]string{
 
 // FileSystemRisk explains why the given kind of file system is unsafe for edits, and suggests a remedy. It returns "" if no
 // risk is known.
-func FileSystemRisk(kind string) string { return fileSystemRisks[kind] }
+func FileSystemRisk(kind string) string {
+	if (vfs.FSInfo{Kind: kind}).InMemory() {
+		return cautionInMemory
+	}
+	return fileSystemRisks[kind]
+}
 
 // FileSystem logs a warning if dir is on a file system that may lose synced data. A node also calls it at startup.
 func FileSystem(fsys vfs.FS, dir string, log *slog.Logger) {
@@ -43,7 +47,7 @@ func FileSystem(fsys vfs.FS, dir string, log *slog.Logger) {
 	info, err := fsys.Statfs(dir)
 	if err != nil {
 		log.Warn("cannot tell the file system of the edits directory", "dir", dir, "error", err)
-	} else if why, known := fileSystemRisks[info.Kind]; known {
+	} else if why := FileSystemRisk(info.Kind); why != "" {
 		log.Warn(mayLoseEditsMessage, "dir", dir, "filesystem", info.Kind, "why", why)
 	}
 }

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -55,6 +56,24 @@ func (d Diagnosis) firstWithOverlap() (admin.Node, bool) {
 
 func (n Node) hasSegmentAt(first storage.TxID) bool {
 	return n.Segment == first || slices.ContainsFunc(n.Segments, func(r storage.Range) bool { return r.First == first })
+}
+
+// findConflict finds a node that reports another history than its peer's. A node repeats the comparison only with each sync
+// round, so its report is ignored if no other node may still have the peer's segment.
+func findConflict(d Diagnosis) []Finding {
+	for _, n := range d.Polls.Now.Nodes {
+		for _, c := range cmp.Or(n.Health, &health.Journal{}).Conflicts {
+			there, _ := storage.ParseSegmentName(c.There)
+			mayHave := func(other admin.Node) bool {
+				return other.Address != n.Address && (!other.Listed || other.Has(storage.Range{First: there.First, Last: there.Last}))
+			}
+			if d.Polls.Now.Count(mayHave) > 0 {
+				return Finding{}.describe("the edit logs have diverged: on %s, %s. Do not start or restart a NameNode, "+
+					"because it may load either edit log", n.Address, c)
+			}
+		}
+	}
+	return nil
 }
 
 func findLostEdits(d Diagnosis) []Finding {

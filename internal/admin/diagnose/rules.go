@@ -25,9 +25,10 @@ const (
 	MissedRollback    Cause = "a standby has missed a rollback"            // NameNode
 	StandbyAhead      Cause = "a standby is ahead of the journal"          // NameNode; Nodes and Loss if the nodes are suspected
 	ActiveAhead       Cause = "an active NameNode is ahead of the journal" // NameNode
-	MayLackEdits      Cause = "most nodes may have lost edits"             // Nodes
-	Hole              Cause = "no node has some txids"                     // Range, which is the last hole
-	Deposed           Cause = "a deposed NameNode is still active"         // NameNode
+	Diverged          Cause = "the edit logs have diverged"
+	MayLackEdits      Cause = "most nodes may have lost edits"     // Nodes
+	Hole              Cause = "no node has some txids"             // Range, which is the last hole
+	Deposed           Cause = "a deposed NameNode is still active" // NameNode
 	DeadActive        Cause = "the active NameNode seems dead"
 	UndependableNodes Cause = "a NameNode cannot depend on some nodes" // Nodes
 	DeniedSegments    Cause = "some nodes may not read a segment"      // Nodes
@@ -99,6 +100,7 @@ var rules = []rule{
 	{cause: ActiveAhead, find: findActiveAhead, unless: awaitsCopiedFiles, endangers: true, severe: true},
 	{cause: RefusedGap, find: findRefusedGap, unless: Diagnosis.HasWriter, endangers: true, always: true},
 	{cause: MayLackEdits, find: findMayLackEdits, endangers: true},
+	{cause: Diverged, find: findConflict, severe: true},
 	{cause: Hole, find: findHoleWithoutImage, unless: awaitsCopiedFiles, severe: true},
 
 	{cause: Deposed, find: findDeposed},

@@ -92,6 +92,9 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 		return a.forOverlap(f)
 	case diagnose.LostEdits:
 		return a.forLostEdits(f)
+	case diagnose.Diverged:
+		return run("", Step{Command: "journalnode fsck"}).thenAsk(Diverged,
+			"Which edit log is correct? A node may have missed a rollback, or the majority may have been reverted to a snapshot.")
 	case diagnose.StandbyAhead:
 		return a.forStandbyAhead(f)
 	case diagnose.ActiveAhead:

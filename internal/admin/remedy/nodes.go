@@ -95,6 +95,10 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		return onAnyHost(worst)
 	case fault.NotRunning:
 		return a.onNodes(affected, a.startNode)
+	case fault.Volatile:
+		return ask(MoveEdits, "Which directory on a disk should hold the edits of %s? Move one node at a time: "+
+			"when 'journalnode safe-to-restart' allows it, stop the node, copy its edits directory with 'cp -a', "+
+			"set dfs.journalnode.edits.dir to the copy, and start the node. Do not reboot a host before that.", nodeNames(affected))
 	case fault.Overlap: // It is resolved as a fault of the whole journal.
 		return Advice{}
 	}

@@ -231,6 +231,10 @@ func (p *parser) endElement(element string, line int) error {
 		if element == "name" {
 			text = strings.TrimFunc(text, func(r rune) bool { return r <= ' ' }) // like Java's String.trim
 		}
+		if element == "name" && text != "" && p.hasName && text != p.property.Name {
+			p.Warn(fmt.Sprintf("configuration file %s, line %d: this <property> has a second <name>, so %s is not set, as in Hadoop; "+
+				"give each key a <property> of its own", p.currentFile, line, p.property.Name))
+		}
 		if text != "" {
 			p.setPropertyField(element, text)
 		}

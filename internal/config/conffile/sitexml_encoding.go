@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -14,6 +15,12 @@ import (
 )
 
 var declaredEncoding = regexp.MustCompile(`^<\?xml[^>]*?\sencoding\s*=\s*["']([^"']+)["']`)
+
+// javaSpellings turns Java's own names for encodings, which its XML writers put into the declaration, into the standard ones.
+var javaSpellings = strings.NewReplacer(
+	"iso8859_", "iso-8859-", "8859_", "iso-8859-", "euc_cn", "gb2312", "euc_", "euc-", "koi8_", "koi8-", "big5_", "big5-", "tis620", "tis-620",
+	"ms874", "windows-874", "ms936", "gbk", "ms949", "windows-949", "ms950", "big5",
+	"x-windows-874", "windows-874", "x-mswin-936", "gbk", "x-windows-949", "windows-949", "x-windows-950", "big5")
 
 // toUTF8 converts the contents of a file to UTF-8 and removes any byte order mark. The encoding is determined by the
 // byte order mark, or else by the XML declaration, and defaults to UTF-8. Invalid UTF-8 is an error, as in Hadoop. In
@@ -27,7 +34,7 @@ func (p *parser) toUTF8(path string, raw []byte) ([]byte, error) {
 	if m := declaredEncoding.FindSubmatch(raw); m != nil && !marked {
 		name = string(m[1])
 	}
-	table, err := htmlindex.Get(name)
+	table, err := htmlindex.Get(javaSpellings.Replace(strings.ToLower(name)))
 	if err != nil || table == encoding.Replacement {
 		return nil, &SiteError{File: path, Line: 1,
 			Err: unsupported.XMLForm.Errorf(

@@ -31,7 +31,8 @@ func readText(file string) (value string, warnings []string, err error) {
 func TestEncodingNames(t *testing.T) {
 	required := map[string]bool{}
 	for _, name := range []string{"GBK", "GB2312", "GB18030", "Big5", "EUC-KR", "Shift_JIS", "windows-31j", "EUC-JP", "KOI8-R",
-		"ISO-8859-1", "ISO-8859-2", "ISO-8859-5", "ISO-8859-15", "windows-1250", "windows-1251", "windows-1252", "windows-1256"} {
+		"ISO-8859-1", "ISO-8859-2", "ISO-8859-5", "ISO-8859-15", "windows-1250", "windows-1251", "windows-1252", "windows-1256",
+		"ms949", "ms936", "ms950", "ms874", "x-windows-949", "ISO8859_1", "8859_1", "ISO8859_15", "euc_kr", "euc_jp", "EUC_CN"} {
 		required[name] = true
 	}
 	data, err := os.ReadFile("testdata/encodings.txt")
@@ -45,7 +46,7 @@ func TestEncodingNames(t *testing.T) {
 			continue // the bytes are invalid there
 		}
 		switch got, _, err := readText(fileWithEncoding(name, "\xc4\xe3")); {
-		case err != nil && (required[charset] && charset == name || !strings.Contains(err.Error(), "unsupported encoding "+name)):
+		case err != nil && (required[name] || !strings.Contains(err.Error(), "unsupported encoding "+name)):
 			t.Errorf("%s (%s): %v", name, charset, err)
 		case err == nil && got != want:
 			t.Errorf("%s (%s) reads %q, Java %q", name, charset, got, want)

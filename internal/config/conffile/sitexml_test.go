@@ -52,3 +52,12 @@ func TestMisspeltElement(t *testing.T) {
 		t.Errorf("%q, warnings %q, %v", value, warnings, err)
 	}
 }
+
+// TestSecondName: a property with two names sets only the second, as in Hadoop, and the warning names the line and the lost key.
+func TestSecondName(t *testing.T) {
+	value, warnings, err := readText("<configuration><property>\n<name>lost</name><value>1</value>\n<name>k</name><value>2</value>" +
+		"</property></configuration>")
+	if err != nil || value != "2" || len(warnings) != 1 || !strings.Contains(warnings[0], "line 3: this <property> has a second <name>, so lost is not set") {
+		t.Errorf("%q, warnings %q, %v", value, warnings, err)
+	}
+}

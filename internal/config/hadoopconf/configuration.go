@@ -102,7 +102,7 @@ func (c *Configuration) Get(key string) (value string, ok bool, err error) {
 	if !ok {
 		return "", false, nil
 	}
-	value, err = c.substitute(p.Value)
+	value, err = substitute(p.Value, c.lookupVariable)
 	if err != nil {
 		return "", true, &KeyError{Key: p.Key, Value: p.Value, Source: p.location(),
 			Reason: err.Error(), Remedy: "remove the circular reference between these variables"}

@@ -3,7 +3,6 @@ package hadoopconf
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -18,17 +17,16 @@ var journalKeys = &section{title: "Journals"}
 var (
 	editsDir = newKey(journalKeys, Key{
 		Name: "dfs.journalnode.edits.dir", Default: "/tmp/hadoop/dfs/journalnode/", File: HDFSDefault, In27: CodeIn27,
-		Doc: "Directory of all journals: one absolute path, created if it is missing.",
+		Doc: "Directory of all journals: one absolute path, created if it is missing. No new journal is created in the default.",
 	}, conffile.Text)
 	nameserviceEditsDir = newKey(journalKeys, Key{
 		Name: "dfs.journalnode.edits.dir.<nameservice>", In27: NotIn27,
 		Doc: "Directory of one nameservice's journals.",
 	}, conffile.Text)
 	editsDirPerm = newKey(journalKeys, Key{
-		Name: "dfs.journalnode.edits.dir.perm", Default: "700", File: HDFSDefault, In27: NotIn27, ByRelease: true,
-		ReadLater: true,
-		Doc:       "Permissions of a newly formatted journal's `current` directory. If unset, the umask applies.",
-	}, conffile.NewFormat(parseMode, "set octal digits like 700 or clauses like u=rwx,g=rx,o="))
+		Name: "dfs.journalnode.edits.dir.perm", Default: "700", File: HDFSDefault, In27: NotIn27, ReadLater: true,
+		Doc: "Permissions of a newly formatted journal's `current` directory. An upgrade of HDFS keeps them.",
+	}, conffile.NewFormat(conffile.ParsePermission, "set octal digits like 700 or clauses like u=rwx,g=rx,o="))
 	allNameservices = newKey(journalKeys, Key{
 		Name: "dfs.nameservices", File: HDFSDefault,
 		Doc: "The nameservices. If there is one, its own edits directory is checked and created at startup.",
@@ -46,14 +44,6 @@ var (
 		Doc: "For use in other values, as `${hadoop.tmp.dir}`.",
 	}, conffile.Text)
 )
-
-func parseMode(s string) (*fs.FileMode, error) {
-	mode, err := conffile.ParsePermission(s)
-	if err != nil {
-		return nil, err
-	}
-	return &mode, nil
-}
 
 // StartupDir returns the directory to validate and create at startup, as in JournalNode.setConf. This is the directory of
 // the only nameservice, or EditsDir if no nameservice is configured. With several nameservices, ok is false, and
@@ -195,10 +185,16 @@ func (r *reader) warnSuspiciousDir(key Key, dir string) {
 	if strings.ContainsFunc(dir, isInvisible) {
 		r.warn(key, "an invisible character becomes a part of the directory's name")
 	}
-	if strings.HasPrefix(filepath.Clean(dir)+"/", "/tmp/") {
+	if filepath.Clean(dir) == DefaultEditsDir() {
+		r.warn(key, "a reboot may erase this directory, so no new journal is created in it: set another directory in hdfs-site.xml")
+	} else if strings.HasPrefix(filepath.Clean(dir)+"/", "/tmp/") {
 		r.warn(key, "edits below /tmp may be lost at a reboot: set another directory in hdfs-site.xml")
 	}
 }
 
 // DefaultEditsDir returns the default of dfs.journalnode.edits.dir, without the trailing slash.
 func DefaultEditsDir() string { return strings.TrimSuffix(editsDir.Default, "/") }
+
+// ErrDefaultEditsDir is the refusal to create a journal in DefaultEditsDir.
+var ErrDefaultEditsDir = fmt.Errorf("no new journal is created in Hadoop's default directory %s, because a reboot may erase it: "+
+	"set %s to a directory on a disk in hdfs-site.xml", DefaultEditsDir(), editsDir.Name)

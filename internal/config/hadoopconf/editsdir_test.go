@@ -23,7 +23,7 @@ func TestEditsDirWarnings(t *testing.T) {
 	}{
 		{"a disk", []string{key, "/data/1/jn"}, "", nil},
 		{"a name that begins with tmp", []string{key, "/tmpfs/jn"}, "", nil},
-		{"the default", nil, key, []string{"'/tmp/hadoop/dfs/journalnode/' (hdfs-default.xml): edits below /tmp"}},
+		{"the default", nil, key, []string{"'/tmp/hadoop/dfs/journalnode/' (hdfs-default.xml): a reboot may erase this directory"}},
 		{"below /tmp", []string{key, "/tmp/jn"}, key, []string{"hdfs-site.xml:3): edits below /tmp may be lost at a reboot"}},
 		{"/tmp by the way", []string{key, "/data/../tmp//jn"}, key, []string{"edits below /tmp"}},
 		{"by a variable", []string{"hadoop.tmp.dir", "/tmp/x", key, "${hadoop.tmp.dir}/jn"}, key, []string{"'/tmp/x/jn' ("}},
@@ -32,7 +32,7 @@ func TestEditsDirWarnings(t *testing.T) {
 		{"a comma in a name", []string{key, "/data/jn,old"}, "", nil},
 		{"of a nameservice", []string{key, "/data", key + ".ns1", "/tmp/ns1"}, key + ".ns1", []string{"edits below /tmp"}},
 		{"all nameservices have their own", []string{"dfs.nameservices", "ns1,ns2", key + ".ns1", "/1", key + ".ns2", "/2"}, "", nil},
-		{"one of two has", []string{"dfs.nameservices", "ns1,ns2", key + ".ns1", "/1"}, key, []string{"edits below /tmp"}},
+		{"one of two has", []string{"dfs.nameservices", "ns1,ns2", key + ".ns1", "/1"}, key, []string{"no new journal"}},
 		{"an unknown variable", []string{key, "/data/${HOSTNAME}"}, key, []string{"the variable is undefined"}},
 		{"copied from a web page", []string{key, "/data/jn\u00a0"}, key, []string{`'/data/jn\u00a0' (`, "an invisible character"}},
 	} {
@@ -154,19 +154,16 @@ func TestKey_EditsDirPerm(t *testing.T) {
 	for value, want := range map[string]fs.FileMode{"700": 0o700, " 0750 ": 0o750, "1777": 0o777 | fs.ModeSticky,
 		"u=rwx,g=rx,o=": 0o750, "a=rx": 0o555} {
 		j := read(t, r34, "dfs.journalnode.edits.dir.perm", value)
-		if j.EditsDirPerm != want || !j.EditsDirPermSet {
-			t.Errorf("%q: %o %t, want %o", value, j.EditsDirPerm, j.EditsDirPermSet, want)
+		if j.EditsDirPerm != want {
+			t.Errorf("%q: %o, want %o", value, j.EditsDirPerm, want)
 		}
 	}
 	for value, want := range map[string]fs.FileMode{"7777": 0o700, "": 0o700} {
 		j, warnings, err := tryRead(t, r34, "dfs.journalnode.edits.dir.perm", value)
 		wantWarning(t, warnings, err, "dfs.journalnode.edits.dir.perm", value, "the default 700 applies")
-		if j.EditsDirPerm != want || !j.EditsDirPermSet {
-			t.Errorf("%q: %o %t, want %o", value, j.EditsDirPerm, j.EditsDirPermSet, want)
+		if j.EditsDirPerm != want {
+			t.Errorf("%q: %o, want %o", value, j.EditsDirPerm, want)
 		}
-	}
-	if j := read(t, r27, "dfs.journalnode.edits.dir.perm", "7777"); j.EditsDirPermSet {
-		t.Errorf("2.7, which has no default: %o", j.EditsDirPerm)
 	}
 }
 

@@ -79,19 +79,14 @@ func isInvisible(r rune) bool {
 // redact removes sensitive values, such as passwords, from the recorded warnings and errors. It hides the same keys as
 // /conf.
 func (r *reader) redact() {
-	patterns, _, _ := r.Get(PatternsKey)
-	redactor := NewRedactor(patterns)
+	redactor := r.Redactor()
 	for i := range r.warnings {
-		if w := &r.warnings[i]; w.Value != "" && redactor.Sensitive(w.Key) {
-			w.Text = strings.ReplaceAll(w.Text, w.Value, RedactedText)
-			w.Value = RedactedText
-		}
+		w := &r.warnings[i]
+		redactor.redact(w.Key, &w.Value, &w.Text)
 	}
 	for _, err := range r.errs {
-		var bad *KeyError
-		if errors.As(err, &bad) && bad.Value != "" && redactor.Sensitive(bad.Key) {
-			bad.Reason = strings.ReplaceAll(bad.Reason, bad.Value, RedactedText)
-			bad.Value = RedactedText
+		if bad, ok := errors.AsType[*KeyError](err); ok {
+			redactor.redact(bad.Key, &bad.Value, &bad.Reason)
 		}
 	}
 }

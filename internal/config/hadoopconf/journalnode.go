@@ -23,9 +23,7 @@ type JournalNode struct {
 	// Nameservices is the value of dfs.internal.nameservices or, if that is empty, of dfs.nameservices.
 	Nameservices []string
 	// EditsDirPerm is the mode of the "current" directory of a newly formatted journal. It may include fs.ModeSticky.
-	// If EditsDirPermSet is false, the umask determines the mode.
-	EditsDirPerm    fs.FileMode
-	EditsDirPermSet bool
+	EditsDirPerm fs.FileMode
 	// NoEditLogChannelFlush causes segments to be opened for synchronous writes instead of being flushed.
 	NoEditLogChannelFlush bool
 
@@ -124,10 +122,7 @@ func (r *reader) journalNode() *JournalNode {
 	j.SharedEdits = r.sharedEdits(j.Nameservices)
 	j.OtherDirs = r.otherDirs(j)
 	j.Authorization = r.authorization()
-	if mode := editsDirPerm.read(r); mode != nil {
-		j.EditsDirPerm = *mode
-		j.EditsDirPermSet = true
-	}
+	j.EditsDirPerm = editsDirPerm.read(r)
 	r.checkDirs(j)
 	r.warnUnsupported(j.RPC.Address.Port)
 	return j

@@ -21,7 +21,7 @@ func TestJournalNodeDefaults(t *testing.T) {
 	want := &hadoopconf.JournalNode{
 		Release:  r34,
 		EditsDir: "/tmp/hadoop/dfs/journalnode/", EditsDirByNameservice: map[string]string{},
-		EditsDirPerm: 0o700, EditsDirPermSet: true,
+		EditsDirPerm: 0o700,
 		HandlerCount: 5, ImageTransferBandwidth: 52428800, ImageTransferTimeout: time.Minute,
 		Scrub: hadoopconf.Scrub{Bandwidth: 1 << 20, Interval: 24 * time.Hour},
 		Sync:  hadoopconf.Sync{Enabled: true, Interval: 2 * time.Minute, Timeout: 30 * time.Second},
@@ -41,7 +41,7 @@ func TestJournalNodeDefaults(t *testing.T) {
 		Monitoring: hadoopconf.Monitoring{Appender: "console"},
 	}
 	got, warnings, err := hadoopconf.ReadJournalNode(mustLoad(t, hadoopconf.Options{}))
-	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "below /tmp") {
+	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "no new journal") {
 		t.Fatalf("warnings %v, error %v", warnings, err)
 	}
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(hadoopconf.Monitoring{}, "LogVariables")); diff != "" {

@@ -204,10 +204,15 @@ func (r *reader) principal(key typedKey[string]) Setting {
 	return s
 }
 
-// nameNodes returns the principals and hosts of the NameNodes in all nameservices, like DFSUtil.getAllNnPrincipals.
+// nameNodes returns the principals and hosts of the NameNodes in all nameservices, like DFSUtil.getAllNnPrincipals. If there
+// is no nameservice, it returns the only NameNode.
 func (r *reader) nameNodes() []NameNode {
 	var nodes []NameNode
-	for _, nameservice := range allNameservices.read(r) {
+	nameservices := allNameservices.read(r)
+	if len(nameservices) == 0 {
+		nameservices = []string{""}
+	}
+	for _, nameservice := range nameservices {
 		ids := nameNodeIDs.instantiate(nameservice).read(r)
 		if len(ids) == 0 {
 			ids = []string{""}

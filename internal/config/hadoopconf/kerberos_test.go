@@ -85,7 +85,7 @@ func TestKey_Security(t *testing.T) {
 			{[]string{"hadoop.security.auth_to_local", "\n    " + rules + "\n"}, func(s *security) { s.AuthToLocal = commandLineSetting("hadoop.security.auth_to_local", rules) }},
 			{[]string{"hadoop.security.auth_to_local.mechanism", "MIT"}, func(s *security) { s.AuthToLocalMechanism = "mit" }},
 			// DFSUtil.getAllNnPrincipals.
-			{[]string{keyNameNode, "nn/_HOST@X"}, func(*security) {}},
+			{[]string{keyNameNode, "nn/_HOST@X"}, func(s *security) { s.NameNodes = []hadoopconf.NameNode{{"nn/_HOST@X", ""}} }},
 			{append(slices.Clone(ha), keyNameNode, "nn/_HOST@X"),
 				func(s *security) {
 					s.NameNodes = []hadoopconf.NameNode{{"nn/_HOST@X", "h1"}, {"nn/_HOST@X", "h2"}, {"nn/_HOST@X", "h3"}}

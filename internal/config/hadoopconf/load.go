@@ -241,7 +241,7 @@ func (c *Configuration) define(kv KV) {
 	key := conffile.Trim(kv.Key)
 	source := cmp.Or(kv.Source, "from command line")
 	if key == "" {
-		c.warn(fmt.Sprintf("-D %s=%s is ignored: the key is empty", kv.Key, kv.Value))
+		c.warn("a -D setting is ignored: its key is empty")
 		return
 	}
 	if name := currentName(key); name != key {
@@ -290,6 +290,9 @@ const maxFileSize = 16 << 20
 
 func readFile(name string) ([]byte, error) {
 	f, err := os.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, cmp.Or(checkLinks(name), err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -299,4 +302,18 @@ func readFile(name string) ([]byte, error) {
 		err = fmt.Errorf("the file is larger than %d bytes", maxFileSize)
 	}
 	return data, err
+}
+
+// checkLinks returns an error if a file is missing because it, or a directory above it, is a dangling link. Somebody meant that file to
+// be read, and it may be the one that enables Kerberos. So the error does not match fs.ErrNotExist.
+func checkLinks(name string) error {
+	for ; name != filepath.Dir(name); name = filepath.Dir(name) {
+		if _, err := os.Stat(name); err == nil {
+			break
+		}
+		if target, err := os.Readlink(name); err == nil {
+			return fmt.Errorf("%s is a link to %s, which does not exist: restore the target, or remove the link", name, target)
+		}
+	}
+	return nil
 }

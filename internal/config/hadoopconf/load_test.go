@@ -35,6 +35,28 @@ func TestUnreadableFile(t *testing.T) {
 	}
 }
 
+// TestDanglingLink: a dangling link is an error, whether it is a site file, an included file or their directory.
+func TestDanglingLink(t *testing.T) {
+	for _, link := range []string{"conf", "conf/core-site.xml", "conf/hdfs-site.xml", "conf/included.xml"} {
+		dir := t.TempDir()
+		link = filepath.Join(dir, link)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink("/gone", link)); err != nil {
+			t.Fatal(err)
+		}
+		if strings.HasSuffix(link, "included.xml") {
+			text := `<configuration><include href="included.xml"><fallback/></include></configuration>`
+			if err := os.WriteFile(dir+"/conf/core-site.xml", []byte(text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		// An explicit reload reads the files in the same way, and keeps the old settings after an error.
+		err := hadoopconf.ReadFiles(hadoopconf.Options{ConfDir: dir + "/conf"}, nil).Err
+		if err == nil || !strings.Contains(err.Error(), link+" is a link to /gone, which does not exist") {
+			t.Errorf("%s: %v", link, err)
+		}
+	}
+}
+
 // TestMissingFiles: a missing hdfs-site.xml or -conf file causes a warning.
 func TestMissingFiles(t *testing.T) {
 	dir := t.TempDir()

@@ -29,7 +29,7 @@ type OtherDir struct {
 func (r *reader) otherDirs(j *JournalNode) []OtherDir {
 	before29, since29 := j.EditsDir, j.EditsDir
 	if r.coreEditsDir != nil {
-		text, _ := r.substitute(r.coreEditsDir.Value) // on an error, the Java JournalNode could not have started
+		text, _ := substitute(r.coreEditsDir.Value, r.lookupVariable) // on an error, the Java JournalNode could not have started
 		before29 = conffile.Trim(text)
 		since29 = editsDir.Default
 	}

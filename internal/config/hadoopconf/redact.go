@@ -6,62 +6,97 @@ import (
 	"strings"
 )
 
-// This file identifies the keys whose values must not appear in /conf or in messages (org.apache.hadoop.conf.ConfigRedactor).
+// This file decides which values may appear in /conf and in messages. Any list of secret-looking names misses some secrets, so a value
+// is shown only if gojn reads its key.
 
 const (
-	// PatternsKey is the configuration key that lists additional patterns of sensitive keys.
-	PatternsKey = "hadoop.security.sensitive-config-keys"
+	// patternsKey lists additional patterns of sensitive keys (org.apache.hadoop.conf.ConfigRedactor).
+	patternsKey = "hadoop.security.sensitive-config-keys"
 	// RedactedText is displayed in place of a sensitive value.
 	RedactedText = "<redacted>"
 )
 
-// builtInPatterns lists the patterns from Hadoop's core-default.xml, plus two from
-// CommonConfigurationKeysPublic.HADOOP_SECURITY_SENSITIVE_CONFIG_KEYS_DEFAULT. They always apply, in addition to any
-// configured patterns.
-var builtInPatterns = []string{
-	`secret$`, `password$`, `username$`, `ssl.keystore.pass$`,
-	`fs.s3.*[Ss]ecret.?[Kk]ey`, `fs.s3a.server-side-encryption.key`, `fs.s3a.*.server-side-encryption.key`,
-	`fs.s3a.encryption.algorithm`, `fs.s3a.encryption.key`, `fs.s3a.encryption.context`,
-	`fs.s3a.secret.key`, `fs.s3a.*.secret.key`, `fs.s3a.session.key`, `fs.s3a.*.session.key`, `fs.s3a.session.token`,
-	`fs.s3a.*.session.token`,
-	`fs.azure.account.key.*`, `fs.azure.oauth2.*`, `fs.adl.oauth2.*`, `fs.gs.encryption.*`, `fs.gs.proxy.*`,
-	`fs.gs.auth.*`, `credential$`, `oauth.*secret`, `oauth.*password`, `oauth.*token`,
-	`hadoop.security.sensitive-config-keys`,
-}
+var (
+	// secretName matches the secret ones among the keys that gojn reads, and variables that look secret.
+	secretName = regexp.MustCompile(`(?i)(pass|password|secret|token|credential|key)$`)
+	// urlPassword matches the password in a URL such as s3a://ID:SECRET@bucket.
+	urlPassword = regexp.MustCompile(`://[^/\s]*:[^@\s;,]*@`)
+	// publicProperties are the system properties whose values may be shown.
+	publicProperties = []string{"java.io.tmpdir", "user.name", "user.home", "user.dir", "hadoop.id.str", "hadoop.home.dir", "hadoop.log.dir"}
+)
 
-// A Redactor identifies sensitive keys. It is safe for concurrent use.
+// A Redactor provides the values of a Configuration that may be shown. It is safe for concurrent use.
 type Redactor struct {
+	conf      *Configuration
+	keys      []Key
 	patterns  []*regexp.Regexp
 	redactAll bool // a configured pattern is invalid, so every key is treated as sensitive
 }
 
-// NewRedactor returns a Redactor for the built-in and the configured patterns. The argument is the value of PatternsKey, a list
-// of regular expressions separated by commas or newlines.
-func NewRedactor(configured string) *Redactor {
-	extra := strings.FieldsFunc(configured, func(r rune) bool { return r == ',' || r == '\n' })
-	patterns := slices.Concat(builtInPatterns, extra)
-	var r Redactor
-	for _, text := range patterns {
-		text = strings.TrimSpace(text)
-		if text == "" {
+// Redactor returns the Redactor of c.
+func (c *Configuration) Redactor() *Redactor {
+	r := &Redactor{conf: c, keys: append(Keys(), sslFileKeys.keys...), patterns: []*regexp.Regexp{secretName}}
+	configured, _, _ := c.Get(patternsKey)
+	for text := range strings.FieldsFuncSeq(configured, func(r rune) bool { return r == ',' || r == '\n' }) {
+		if text = strings.TrimSpace(text); text == "" {
 			continue
 		}
-		re, err := regexp.Compile(text)
-		if err != nil {
+		if re, err := regexp.Compile(text); err != nil {
 			r.redactAll = true
-			continue
+		} else {
+			r.patterns = append(r.patterns, re)
 		}
-		r.patterns = append(r.patterns, re)
 	}
-	return &r
+	return r
 }
 
-// Sensitive reports whether the value of a key must not be shown.
-func (r *Redactor) Sensitive(key string) bool {
-	for _, re := range r.patterns {
-		if re.MatchString(key) {
-			return true
-		}
+// Value returns the text to show for a key whose unexpanded value is raw. It reports false if the value must be hidden. The variables
+// are expanded only if all of their values may be shown too.
+func (r *Redactor) Value(key, raw string) (text string, shown bool) {
+	if !r.isPublic(key) || urlPassword.MatchString(raw) {
+		return "", false
 	}
-	return r.redactAll
+	// The commands need the list of JournalNodes, and the node's other pages show it anyway.
+	isNodeList := strings.HasPrefix(key, sharedEditsDir.Name)
+	public := true
+	text, err := substitute(raw, func(name string) (string, bool) {
+		value, known := r.conf.lookupVariable(name)
+		mayShow := r.isPublic(currentName(name)) || (isNodeList && !r.looksSecret(name))
+		public = public && (mayShow || !known)
+		return value, known
+	})
+	if err != nil || !public || urlPassword.MatchString(text) {
+		return raw, true
+	}
+	return text, true
+}
+
+// isPublic reports whether gojn reads a key, and the key is no secret.
+func (r *Redactor) isPublic(key string) bool {
+	reads := slices.ContainsFunc(r.keys, func(k Key) bool {
+		// The keys below a group mapping's <name> belong to its class.
+		belowName := strings.HasSuffix(k.Name, "<name>") && strings.Count(key, ".") != strings.Count(k.Name, ".")
+		return k.Status != Unused && !belowName && k.Matches(key, "[0-9]*")
+	})
+	return (reads || slices.Contains(publicProperties, key)) && !r.looksSecret(key)
+}
+
+func (r *Redactor) looksSecret(name string) bool {
+	return r.redactAll || slices.ContainsFunc(r.patterns, func(re *regexp.Regexp) bool { return re.MatchString(name) })
+}
+
+// redact replaces the value of a key, both in value and where a message quotes it, by the text that may be shown.
+func (r *Redactor) redact(key string, value, message *string) {
+	raw := *value
+	if expanded, _, _ := r.conf.Get(key); strings.TrimSpace(expanded) == strings.TrimSpace(raw) {
+		raw = r.conf.props[currentName(key)].Value
+	}
+	text, shown := r.Value(key, raw)
+	if !shown {
+		text = RedactedText
+	}
+	if secret := strings.TrimSpace(*value); secret != "" && strings.TrimSpace(text) != secret && (!shown || raw != *value) {
+		*message = strings.ReplaceAll(*message, secret, text)
+		*value = text
+	}
 }

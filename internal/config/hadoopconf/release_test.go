@@ -34,12 +34,6 @@ func TestCompat_TransferThrottle(t *testing.T) {
 	checkBothReleases(t, nil, int64(0), int64(52428800), func(j *hadoopconf.JournalNode) any { return j.ImageTransferBandwidth })
 }
 
-// TestCompat_EditsDirPerm: by default, the journal directory's mode is set explicitly for 3.4 and left to the umask for
-// 2.7.
-func TestCompat_EditsDirPerm(t *testing.T) {
-	checkBothReleases(t, nil, false, true, func(j *hadoopconf.JournalNode) any { return j.EditsDirPermSet })
-}
-
 // TestCompat_EnableSync: by default, JournalNode sync is enabled for 3.4 and disabled for 2.7.
 func TestCompat_EnableSync(t *testing.T) {
 	checkBothReleases(t, nil, false, true, func(j *hadoopconf.JournalNode) any { return j.Sync.Enabled })

@@ -15,14 +15,14 @@ var variablePattern = regexp.MustCompile(`\$\{([^}$ ]+)\}`)
 // substitute expands the variables in text from left to right, like Configuration.substituteVars. A variable names a
 // system property, an environment variable (${env.X}), or another key. Expansion stops at the first unknown name. If a
 // variable's value refers to the variable itself, text is returned unchanged.
-func (c *Configuration) substitute(text string) (string, error) {
+func substitute(text string, lookup func(name string) (value string, known bool)) (string, error) {
 	result := text
 	for range maxSubstitutions {
 		at := variablePattern.FindStringSubmatchIndex(result)
 		if at == nil {
 			return result, nil
 		}
-		value, known := c.lookupVariable(result[at[2]:at[3]])
+		value, known := lookup(result[at[2]:at[3]])
 		if !known {
 			return result, nil
 		}

@@ -1,6 +1,7 @@
 package log4j_test
 
 import (
+	"fmt"
 	"log/slog"
 	"math"
 	"path/filepath"
@@ -126,10 +127,17 @@ func TestConfig(t *testing.T) {
 // that key would help.
 func TestWarnings(t *testing.T) {
 	const rfa = "\nlog4j.appender.RFA."
+	many, definitions := "log4j.rootLogger=INFO", ""
+	for i := range 17 {
+		many += fmt.Sprintf(",A%d", i+1)
+		definitions += fmt.Sprintf("\nlog4j.appender.A%d=org.apache.log4j.FileAppender\nlog4j.appender.A%[1]d.File=/%[1]d.log"+
+			"\nlog4j.appender.A%[1]d.layout=org.apache.log4j.PatternLayout", i+1)
+	}
 	for _, c := range []struct {
 		name, text, defines string
 		want                []string
 	}{
+		{"17 appenders", many + definitions, enableLog4j, []string{"A17 (org.apache.log4j.FileAppender) and any later ones are ignored: gojn writes to at most 16"}},
 		{"no file", "", "", nil},
 		{"no file for the key", "", enableLog4j, []string{"there is no log4j.properties"}},
 		{"stock", stockProperties, scriptDefines + "hadoop.security.logger=INFO,RFAS", nil},

@@ -141,12 +141,15 @@ func (f *file) warnIgnoredAppenders(used []string, m hadoopconf.Monitoring) {
 				continue
 			}
 			layout := f.option(name, "layout")
+			tooMany := len(used) >= maxAppenders && l.name != requestLogger && f.isSupported(name)
 			if class != "" {
 				name += " (" + class + ")"
 			}
 			switch {
 			case strings.HasSuffix(class, ".NullAppender"), strings.HasSuffix(class, ".EventCounter"):
 			case class == consoleClass && slices.Contains(used, "console"):
+			case tooMany:
+				f.warnf("the appender %s and any later ones are ignored: gojn writes to at most %d appenders", name, maxAppenders)
 			case markupLayout.MatchString(layout):
 				f.warnf("the appender %s is ignored: its layout %s is not supported, and plain text would corrupt the file",
 					name, layout)

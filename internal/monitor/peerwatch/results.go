@@ -46,7 +46,7 @@ func (w *Watch) InQuorum() (list []Journal) {
 			yes, kind, reason = true, "", "this journal is retired"
 		case !yes && l.health.Unused && !f.polledAt.IsZero():
 			reason = fmt.Sprintf("the site files do not name this journal, but a NameNode may still be writing to it. If its "+
-				"nameservice is gone, run 'journalnode retire %s' on each node (operations.md#retire-a-nameservice). Otherwise: %s", l.id, reason)
+				"nameservice is gone, run %s on each node (operations.md#retire-a-nameservice). Otherwise: %s", retireCommand(l.id), reason)
 		}
 		stored, _ := w.elections.Load(l.id)
 		e, _ := stored.(election)

@@ -5,6 +5,7 @@ import (
 	"path"
 	"time"
 
+	"gojn/internal/base/shell"
 	"gojn/jnserver/health"
 	"gojn/storage"
 )
@@ -34,4 +35,9 @@ func (w *Watch) RetiredAt(h health.Journal) time.Time {
 		return time.Time{}
 	}
 	return w.cached(h.JournalID).retiredAt
+}
+
+// retireCommand returns the command that retires a journal, for use in a sentence. A client has chosen the ID.
+func retireCommand(jid string) string {
+	return shell.Cite("journalnode retire " + shell.Quote(jid))
 }
