@@ -109,7 +109,7 @@ func TestCommandLineForms(t *testing.T) {
 			"-libjars has no effect", "-archives has no effect"}},
 		{"a warning of the files comes once", func(t *testing.T) ([]string, []string) {
 			return nil, []string{"--config", conf(t, "rpc.metrics.quantile.enable", "true", "dfs.journalnode.no.such.key", "1")}
-		}, nil, []string{"dfs.journalnode.no.such.key = '1'", "rpc.metrics.quantile.enable = 'true'"}},
+		}, nil, []string{"dfs.journalnode.no.such.key = '<redacted>'", "rpc.metrics.quantile.enable = 'true'"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			env, args := c.args(t)
