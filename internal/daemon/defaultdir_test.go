@@ -18,6 +18,7 @@ import (
 func TestVolatileJournals(t *testing.T) {
 	for _, c := range []struct{ dir, kind, want string }{
 		{hadoopconf.DefaultEditsDir(), "ext4", "Hadoop's default"}, {"/data", "tmpfs", "in memory"}, {"/data", "ext4", ""},
+		{"/tmp/hadoop-hdfs/journal", "ext4", "hadoop.tmp.dir"},
 	} {
 		mem := memfs.New()
 		mem.SetInfo(vfs.FSInfo{Kind: c.kind, FreeBytes: 1 << 40, TotalBytes: 1 << 40})
@@ -39,7 +40,7 @@ func TestVolatileJournals(t *testing.T) {
 		}
 		err := nodetest.Dial(t, n.addr(), "j2").Format()
 		_, statErr := mem.Stat(c.dir + "/j2")
-		if c.dir == "/data" {
+		if c.dir != hadoopconf.DefaultEditsDir() {
 			nodetest.Must(t, err)
 		} else if wantError(t, "a new journal", err, "set dfs.journalnode.edits.dir"); statErr == nil {
 			t.Error("the refused journal has a directory")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path"
 	"slices"
+	"strings"
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/fault"
@@ -69,6 +70,8 @@ func whyVolatile(h health.Journal) string {
 		return "the edits directory " + dir + " is on a file system in memory, so a reboot erases the journal"
 	case dir == hadoopconf.DefaultEditsDir():
 		return "the edits directory is Hadoop's default, " + dir + ", so a reboot may erase the journal"
+	case strings.HasPrefix(dir, "/tmp/hadoop-"):
+		return "the edits directory " + dir + " is in the default of hadoop.tmp.dir, so a reboot may erase the journal"
 	}
 	return ""
 }
