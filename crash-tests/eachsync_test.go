@@ -105,11 +105,10 @@ var knownHarmless = func() map[string]string {
 	const oldContents = "a new file of the model never shows old disk contents; compat-tests/power has TestPowerCuts_FirstCommittedTxID"
 	const create = "sync smallfile.writeSynced < smallfile.ReplaceUnsynced < smallfile.BestEffortLong.create < smallfile.BestEffortLong.Set < "
 	const fastCommit = "only ext4 with fast_commit needs it; compat-tests/power has TestPowerCuts"
-	const makeDir = "syncdir preparedFile.makeDir < preparedFile.write < preparedFile.prepare < "
 	return map[string]string{
-		makeDir + "Dir.PrepareCommitted < Journal.prepare":   fastCommit,
-		makeDir + "Dir.PrepareSegment < Journal.prepare":     fastCommit,
-		makeDir + "Dir.PrepareWriterEpoch < Journal.prepare": fastCommit,
+		"syncdir MkdirForDrafts < preparedFile.write":      fastCommit,
+		"syncdir MkdirForDrafts < Downloads.beginDownload": fastCommit,
+		"syncdir MkdirDurable < Dir.makeEmpty" + format:    fastCommit,
 
 		"sync preparedFile.write < preparedFile.prepare < Dir.PrepareCommitted < Journal.prepare": oldContents,
 		create + "Dir.SetCommitted < Journal.begin":                                               oldContents,

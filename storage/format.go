@@ -147,7 +147,7 @@ func (d *Dir) makeEmpty(dir string, info StorageInfo, mayVote bool) error {
 	if err := d.forgetPrevious(dir); err != nil {
 		return err
 	}
-	if err := d.fs.Mkdir(dir+"/"+PaxosDirName, 0o777); err != nil {
+	if err := MkdirDurable(d.fs, dir+"/"+PaxosDirName); err != nil { // MkdirForDrafts explains why this sync cannot wait.
 		return err
 	}
 	return writeVersion(d.fs, dir, info, d.o.Now())

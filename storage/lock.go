@@ -58,13 +58,17 @@ func tryLock(fsys vfs.FS, f vfs.File, name, owner string) (held bool, err error)
 	if there, err := isAt(fsys, f, name); err != nil || !there {
 		return false, err
 	}
-	if err := f.Truncate(0); err != nil {
+	// The truncation must remove only zeros. ext4 with inline_data clears the bytes in the inode without telling its journal, which may be
+	// writing that inode, and the file system then does not mount after a power cut.
+	const bytesInInode = 60
+	padded := make([]byte, max(len(owner), bytesInInode))
+	copy(padded, owner)
+	n, err := f.WriteAt(padded, 0)
+	if err != nil && !vfs.NoSpace(err) { // the text is only informative
 		return false, err
 	}
-	if _, err := f.WriteAt([]byte(owner), 0); err != nil && !vfs.NoSpace(err) { // the text is only informative
-		return false, err
-	}
-	return true, nil
+	err = f.Truncate(int64(min(n, len(owner))))
+	return err == nil, err
 }
 
 // isAt reports whether f is the file at name.

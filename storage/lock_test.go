@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"gojn/internal/base/javaerr"
@@ -276,5 +277,20 @@ func TestLostLockIsHeldByAnother(t *testing.T) {
 	st.WantError(t, d.SetPromisedEpoch(6), javaerr.IOException, "in_use.lock")
 	if d.Reopen(); !errors.Is(d.Problem(), vfs.ErrLocked) || d.files != 0 {
 		t.Errorf("%v, with %d open files", d.Problem(), d.files)
+	}
+}
+
+// TestLockTruncatesOnlyZeros: taking the lock cuts off no text, which can corrupt the journal of ext4 with inline_data.
+func TestLockTruncatesOnlyZeros(t *testing.T) {
+	mem := st.NewDisk(t).Put("in_use.lock", "123456789@a-much-longer-host-name.example.com").DurableCopy()
+	var before string
+	st.MustOpen(t, memfs.Inject(mem, func(op memfs.Op) error {
+		if op.Kind == "truncate" && strings.HasSuffix(op.Path, "in_use.lock") {
+			before = st.ReadFrom(t, mem, op.Path)
+		}
+		return nil
+	}))
+	if strings.TrimRight(before, "\x00") != st.Owner {
+		t.Errorf("the file was truncated while it had %q", before)
 	}
 }

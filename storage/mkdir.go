@@ -65,6 +65,18 @@ func MkdirDurable(fsys vfs.FS, name string) error {
 	return fsys.SyncDir(path.Dir(name))
 }
 
+// MkdirForDrafts creates a private directory if it is missing. It syncs a new directory, because ext4 with fast_commit may not mount after
+// a power cut if a file was synced between a mkdir and the next sync of a directory.
+func MkdirForDrafts(fsys vfs.FS, name string) error {
+	switch err := fsys.Mkdir(name, 0o700); {
+	case errors.Is(err, fs.ErrExist):
+		return nil
+	case err != nil:
+		return err
+	}
+	return fsys.SyncDir(name)
+}
+
 // mkdirAllDurable creates name and its missing parents from the top down, each entry synced before the next is made. The entry
 // of the lowest directory that exists is synced too, unless this process may not open its parent.
 func mkdirAllDurable(fsys vfs.FS, name string) error {

@@ -65,7 +65,7 @@ func (p *preparedFile) prepare(content []byte) {
 }
 
 func (p *preparedFile) write() (err error) {
-	if err := p.makeDir(); err != nil {
+	if err := MkdirForDrafts(p.fs, p.dir); err != nil {
 		return err
 	}
 	f, err := p.create()
@@ -81,18 +81,6 @@ func (p *preparedFile) write() (err error) {
 	}
 	p.info, err = f.Stat()
 	return err
-}
-
-// makeDir creates the directory if it is missing. It syncs a new directory, because ext4 with fast_commit may not mount after a power cut
-// if a file was synced in a directory that was not.
-func (p *preparedFile) makeDir() error {
-	switch err := p.fs.Mkdir(p.dir, 0o700); {
-	case errors.Is(err, fs.ErrExist):
-		return nil
-	case err != nil:
-		return err
-	}
-	return p.fs.SyncDir(p.dir)
 }
 
 // create makes the file as if in current/. If that has a setgid bit or a default ACL of its own, the file is really created there, and moved

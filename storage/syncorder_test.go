@@ -78,6 +78,7 @@ func TestOrderOfSyncs(t *testing.T) {
 			[]string{"syncdir ..", "removeall formatted.tmp", "removeall current.tmp", "mkdir formatted.tmp", "syncdir .",
 				"chmod formatted.tmp", "writeat " + fresh + "last-promised-epoch.tmp", "sync " + fresh + "last-promised-epoch.tmp",
 				"rename " + fresh + "last-promised-epoch.tmp " + fresh + "last-promised-epoch", "mkdir " + fresh + "paxos",
+				"syncdir formatted.tmp",
 				"writeat " + fresh + "VERSION.tmp", "sync " + fresh + "VERSION.tmp",
 				"rename " + fresh + "VERSION.tmp " + fresh + "VERSION", "syncdir formatted.tmp",
 				"rename current current.tmp", "rename formatted.tmp current",

@@ -113,7 +113,7 @@ func (m *Downloads) beginDownload(s storage.Segment, name string, urgent bool) (
 		m.active = make(map[string]*Download)
 	}
 	// An operator may have removed the directory since the last download.
-	if err := d.Data().FS().Mkdir(d.Path(syncDirName), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := storage.MkdirForDrafts(d.Data().FS(), d.Path(syncDirName)); err != nil {
 		return nil, err
 	}
 	if err := d.RemoveIfThere(path); err != nil {

@@ -151,7 +151,7 @@ func (w *Download) replace(why storage.Reason, keep string) error {
 func ReplaceOffline(d storage.Files, why storage.Reason, s storage.Segment, write func(io.Writer) error) (err error) {
 	dir := d.Path(syncDirName)
 	name := d.SegmentPath(s.Name)
-	if err := errors.Join(d.FS().RemoveAll(dir), d.FS().Mkdir(dir, 0o700)); err != nil {
+	if err := errors.Join(d.FS().RemoveAll(dir), storage.MkdirForDrafts(d.FS(), dir)); err != nil {
 		return err
 	}
 	draft := storage.NewDraft(d.FS(), dir+"/"+s.Name+".repair")

@@ -150,6 +150,7 @@ func TestOrderOfSyncsInAnExchange(t *testing.T) {
 		[]string{"syncdir ..", "removeall formatted.tmp", "removeall current.tmp", "mkdir formatted.tmp", "syncdir .",
 			"chmod formatted.tmp", "writeat " + fresh + "last-promised-epoch.tmp", "sync " + fresh + "last-promised-epoch.tmp",
 			"rename " + fresh + "last-promised-epoch.tmp " + fresh + "last-promised-epoch", "mkdir " + fresh + "paxos",
+			"syncdir formatted.tmp",
 			"writeat " + fresh + "VERSION.tmp", "sync " + fresh + "VERSION.tmp",
 			"rename " + fresh + "VERSION.tmp " + fresh + "VERSION", "syncdir formatted.tmp",
 			"mkdir " + kept, "syncdir .", "writeat " + kept + "/replaced.json.tmp", "sync " + kept + "/replaced.json.tmp",
