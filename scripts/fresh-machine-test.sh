@@ -54,6 +54,7 @@ readme 'make build'
 readme 'sudo make install'
 expect "it adds the service" "loaded disabled" echo "$(shows LoadState) $(shows UnitFileState)"
 inside mkdir -p /etc/hadoop/conf
+xml dfs.journalnode.edits.dir /home/user/journal >"$work/root/etc/hadoop/conf/hdfs-site.xml"
 serves 'journalnode --config /etc/hadoop/conf'
 expect "the manual's installation from source" "*$version" as_user "$(block source)"
 expect "leaves nothing of root's in the clone" "" as_user 'find . -user root'

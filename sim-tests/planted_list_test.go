@@ -56,7 +56,7 @@ var plantedFaults = []plantedFault{
 		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch {" +
 			"if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
 	{"an overwritten epoch is not synced", bySeed(7), []string{
-		"storage/epochfile.go", "if err := «func() error { if FAULT { return nil }; return »file.SyncData()« }()»; err != nil {"}},
+		"storage/epochfile.go", "if err := «func() error { if FAULT { return nil }; return »file.Sync()« }()»; err != nil {"}},
 	{"only newEpoch raises the promise", inWorld("two-recoveries", "g~g g-- g--"), []string{
 		srcEpochs, "\tif a.raisePromise« && !FAULT» {"}},
 	{"a batch is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
