@@ -148,7 +148,7 @@ type comparison struct {
 
 type conflictError struct{ health.Conflict }
 
-func (e conflictError) Error() string { return e.Conflict.String() }
+func (e conflictError) Error() string { return e.String() }
 
 func (c comparison) conflict(here, there storage.Range) error {
 	return conflictError{health.Conflict{Node: c.from.peer.String(), Here: here.Segment().Name, There: there.Segment().Name}}

@@ -33,7 +33,7 @@ type SiteReader struct {
 	Warn     func(text string)
 }
 
-// An Error describes a failure to read or parse a file.
+// A SiteError describes a failure to read or parse a file.
 type SiteError struct {
 	File string
 	Line int // 1-based; 0 if the error concerns the whole file
