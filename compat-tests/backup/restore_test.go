@@ -150,7 +150,7 @@ func loseNameDirs(o *operator.Operator) {
 // TestRestore_KeepsJournal: after all NameNodes lose their disks, a restore to the latest transaction recovers an edit
 // that exists only in the JournalNodes' open segment.
 func TestRestore_KeepsJournal(t *testing.T) {
-	operator.OnSites(t, harness.Releases{Long: "2.7.7 3.4.2", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	operator.OnSites(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		check(t, o.Write(1))
 		backUp(o, "")

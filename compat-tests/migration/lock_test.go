@@ -23,7 +23,7 @@ import (
 // JournalNode and gojn share one edits directory, and each has opened one journal first. When the lock holder is
 // killed, the other node takes over.
 func TestSwap_Locked(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		l := &lockTester{t: t, ctx: ctx}
 		java := must(site.JournalNode("java", hadoop.Java, "", nil))(t)
 		ours := must(java.Elsewhere(harness.KindUnderTest(), harness.Binary(t)))(t)

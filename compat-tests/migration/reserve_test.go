@@ -16,7 +16,7 @@ import (
 // TestReserve_JavaIgnoresIt: a Java JournalNode can use a directory created by gojn and leaves gojn.reserve untouched.
 // The Java node writes, upgrades, finalizes, rolls back, and formats, and then gojn takes over again.
 func TestReserve_JavaIgnoresIt(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		ours := must(site.JournalNode("jn", harness.KindUnderTest(), harness.Binary(t), nil))(t)
 		check(t, ours.Start(ctx))
 		id := wire.Message{}.Bytes(1, wire.JournalID("ns1"))

@@ -25,7 +25,10 @@ import (
 // responses and directory trees must match the all-Java run, except for the listed differences, and no acknowledged
 // transaction may be missing.
 func TestSwap_InPlace(t *testing.T) {
-	on := harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}
+	on := harness.Releases{CI: "2.7.7", Long: "all", Each: true}
+	if harness.IsSoakRun() {
+		on.Long += " 2.10.2 3.1.4 3.3.6 3.4.3"
+	}
 	harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := &swap{t: t, ctx: ctx, site: site, states: swapStates(site.Install.Release)}
 		java := s.build("java-made", hadoop.Java)

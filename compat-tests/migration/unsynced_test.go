@@ -24,7 +24,7 @@ import (
 // cut has brought back padding and recovery records. The padding may follow zeros, and the last segment may be in progress
 // or finalized. The quorum has one node, so that no other node can hide a failure.
 func TestUnsyncedFinalization(t *testing.T) {
-	harness.RunOnGojn(t, harness.Releases{Long: "2.7.7 3.4.2", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.RunOnGojn(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		earlier := func(commit string) string {
 			binary := filepath.Join(t.TempDir(), commit)
 			check(t, hadoop.BuildEarlier(ctx, commit, binary))

@@ -57,7 +57,10 @@ func secureConfigs(on []hadoop.Release) []secureConfig {
 // TestSecure_Failover: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. The releases
 // take turns with the protection levels and quorums.
 func TestSecure_Failover(t *testing.T) {
-	on := harness.Releases{CI: "3.4.2", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}
+	on := harness.Releases{CI: "3.4.2", Long: "all", Each: true}
+	if harness.IsSoakRun() {
+		on.Long += " 2.10.2 3.1.4 3.3.6 3.4.3"
+	}
 	t.Parallel()
 	for _, c := range secureConfigs(on.For(t)) {
 		t.Run(c.name(), func(t *testing.T) {

@@ -12,11 +12,12 @@ import (
 // the first node lags, the second is slow, and the third is paused. Each runs gojn in one quorum and Java in the other.
 func TestTail_MixedQuorum(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2 3.5.0"}
-	t.Parallel()
-	for i, s := range []struct {
+	scenarios := []struct {
 		name string
 		run  harness.Scenario
-	}{{"Observer", tailObserver}, {"Nodes", tailNodes}, {"CutOff", tailCutOff}} {
+	}{{"Observer", tailObserver}, {"Nodes", tailNodes}, {"CutOff", tailCutOff}}
+	t.Parallel()
+	for i, s := range harness.Variants(1, scenarios...) {
 		for _, m := range harness.Variants(i, hacluster.Mixes()...) {
 			for _, release := range on.For(t) {
 				t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {

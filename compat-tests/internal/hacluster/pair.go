@@ -27,7 +27,7 @@ const Clients = 4
 const GentlePause = 20 * time.Millisecond
 
 // LongPause is the clients' pause in tests that spend most of their time waiting.
-const LongPause = 60 * time.Millisecond
+const LongPause = 300 * time.Millisecond
 
 // KeepDeletedBlocks delays the deletion of blocks, to simulate an operator who stops the DataNodes in time.
 var KeepDeletedBlocks = hadoop.Properties{"dfs.namenode.startup.delay.block.deletion.sec": "3600"}
