@@ -235,7 +235,7 @@ func (d *Daemon) backgroundTasks(s *hadoopconf.JournalNode, log *slog.Logger) []
 	return []func(context.Context){
 		d.peerWatch.Run,
 		d.selfWatch.Run,
-		func(ctx context.Context) { d.access.Run(ctx, d.peers.OwnHosts) },
+		func(ctx context.Context) { d.access.Run(ctx, d.peers.ConfirmOwnHosts) },
 		func(ctx context.Context) { WarnIfUnreachable(ctx, s, d.peers, log) },
 		d.syncer.Run,
 	}

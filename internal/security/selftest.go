@@ -44,6 +44,11 @@ func (r *Access) TryTickets(ctx context.Context, dialed func(context.Context) ([
 		web.Remedy = openEditsWarning
 	}
 	names, certain := dialed(ctx)
+	if !certain && !web.Optional { // A new node is in no list yet, and will be dialed by its own name.
+		if hosts, err := own.hostsWithKeys(ctx, nil, false); err == nil && own.testKey(ctx, hosts[0]) == nil {
+			names = hosts
+		}
+	}
 	hosts, errMissing := own.hostsWithKeys(ctx, names, certain)
 	if errMissing != nil {
 		web.Err = errMissing

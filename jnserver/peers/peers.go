@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/storage"
@@ -116,6 +117,24 @@ func (p *Peers) OwnHosts(ctx context.Context) (hosts []string, certain bool) {
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts), certain
+}
+
+// ConfirmOwnHosts is like OwnHosts, but queries the nodes if it cannot find this one. It returns no host if they all respond as other
+// nodes, as they do to a new node that no list has yet. Only the running node may call it.
+func (p *Peers) ConfirmOwnHosts(ctx context.Context) (hosts []string, certain bool) {
+	if hosts, certain = p.OwnHosts(ctx); certain {
+		return hosts, true
+	}
+	const limit = 2 * time.Second // Downloads wait for the first result.
+	hasSelf := func(answers []stateResult) bool { return slices.ContainsFunc(answers, stateResult.isSelf) }
+	for _, q := range p.nodeLists {
+		nodes, _ := p.resolveAll(ctx, q.nodes)
+		answers := p.queryUntil(ctx, Journal{ID: q.journalID, Nameservice: q.nameservice}, nodes, limit, hasSelf)
+		if slices.ContainsFunc(answers, func(a stateResult) bool { return a.err != nil && !a.notFormatted() }) {
+			return p.OwnHosts(ctx)
+		}
+	}
+	return nil, false
 }
 
 // ListedOnlyElsewhere reports whether this node has found itself in some list of nodes, but neither its address nor its name

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -182,6 +183,27 @@ func TestListedOnlyElsewhere(t *testing.T) {
 		p := newTestPeers(t, Config{SharedEdits: lists, Listen: listening("10.0.0.1:8485"), Resolver: names})
 		if p.ListedOnlyElsewhere(t.Context(), "ns2") != c.want || p.ListedOnlyElsewhere(t.Context(), "unlisted") {
 			t.Errorf("%+v", c)
+		}
+	}
+}
+
+// TestConfirmOwnHosts: a node that its address does not find in the list is either behind NAT, or not listed, or cannot tell.
+func TestConfirmOwnHosts(t *testing.T) {
+	for _, c := range []struct {
+		refusal error
+		hosts   int
+		certain bool
+	}{
+		{nil, 0, false},
+		{javaerr.New(javaerr.JournalNotFormatted, "no"), 0, false},
+		{javaerr.New(javaerr.SameNode, "this JournalNode asks itself"), 1, true},
+		{javaerr.New(javaerr.IOException, "its disk has failed"), 1, false},
+	} {
+		n := serve(t, hadoop34)
+		n.refusal = c.refusal
+		hosts, certain := newTestPeers(t, Config{}, n.peer()).ConfirmOwnHosts(t.Context())
+		if len(hosts) != c.hosts || certain != c.certain {
+			t.Errorf("%v: %q, %t", c.refusal, hosts, certain)
 		}
 	}
 }

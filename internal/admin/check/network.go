@@ -47,7 +47,7 @@ func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.
 	names := daemon.OwnNames(ctx, c.settings, others)
 	if hosts, certain := others.OwnHosts(ctx); len(hosts) > 0 && !certain {
 		s.addf(Warning, "none of the configured JournalNodes (%s) matches this machine and port %d: "+
-			"correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, unless you use NAT",
+			"correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, unless the node is new or you use NAT",
 			strings.Join(hosts, ", "), c.settings.RPC.Address.Port)
 	}
 	for _, name := range names {
