@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Functions for scripts that give the NameNodes a new list of JournalNodes without 'journalnode change-nodes'. Source this file in bash.
-# Set NS to the journal's name, and NODES to the hosts of the new list, separated by spaces.
+# Set NS to the journal's name, and NODES to the hosts of the next list, separated by spaces.
 
 # has_list ADDRESS waits until the NameNode at this HTTP address is using the JournalNodes in NODES. For HTTPS, pass a
 # URL such as https://nn1:9871 and export CURL_CA_BUNDLE.

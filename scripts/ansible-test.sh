@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Lints the playbooks, and runs them over ssh against four booted Debian hosts with Kerberos and ZKFCs, while a client writes. Runs are
-# killed and repeated. Ansible, the KDC and the client are this machine's programs, in the hosts' network.
+# Lints the playbooks, and runs them over ssh against booted Debian hosts with Kerberos and ZKFCs, while a client writes. Runs are killed
+# and repeated. With COMPAT_LONG=all, three nodes also grow to five. Ansible, the KDC and the client are this machine's programs, in the hosts' network.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-hosts=(m1 m2 m3 m4)
+hosts=(m1 m2 m3 m4 m5)
+[ "${COMPAT_LONG:-}" != all ] || hosts+=(m6)
 . scripts/booted-hosts.sh
 
 site=$scratch/site # has the same path on each host
@@ -72,6 +73,8 @@ make_site_template() {
   cp "$KRB5_CONFIG" "$root/etc/krb5.conf"
   ssh-keygen -q -t ed25519 -N '' -f "$scratch/key"
   install -D -m 600 "$scratch/key.pub" "$root/root/.ssh/authorized_keys"
+  install -m 600 "$scratch/key" "$root/root/.ssh/id_ed25519"
+  echo 'StrictHostKeyChecking accept-new' >"$root/root/.ssh/config"
   configure "$root/etc/hadoop/conf.nn"
   configure "$root/etc/hadoop/conf.jn"
   java_unit $unit conf.jn journalnode
@@ -85,8 +88,8 @@ as_hdfs() { on "$1" inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/co
 # web <method> <path> sends a WebHDFS request to whichever NameNode accepts it.
 web() {
   local host
-  for host in m1 m2; do
-    in_lan curl -sf --noproxy '*' -m 60 --negotiate -u : --resolve "$host:9870:$(address $host)" -X "$1" \
+  for host in m1 m5 m2; do
+    in_lan curl -sf --noproxy '*' --connect-timeout 1 -m 60 --negotiate -u : --resolve "$host:9870:$(address $host)" -X "$1" \
       "http://$host:9870/webhdfs/v1/$2" && return
   done
 }
@@ -121,8 +124,9 @@ missing() { comm -23 <(sort "$scratch/acknowledged") <(web GET '?op=LISTSTATUS' 
 is_healthy() {
   patience=60 await "$1: the client writes" true more_than $(($(acknowledged) + 3))
   expect "no NameNode has aborted" "active active" echo "$(on m1 inside systemctl is-active namenode)" \
-    "$(on m2 inside systemctl is-active namenode)"
+    "$(on "$second_master" inside systemctl is-active namenode)"
 }
+second_master=m2
 
 write_inventory() {
   local host
@@ -131,9 +135,9 @@ write_inventory() {
     for host in "${hosts[@]}"; do echo "$host.example.com ansible_host=$(address "$host")"; done
     printf '%s\n' '[hdfs_nn]' m{1,2}.example.com '[all:vars]' ansible_user=root ansible_become=false ansible_pipelining=true \
       ansible_python_interpreter=/usr/bin/python3 "ansible_ssh_private_key_file=$scratch/key" \
-      gojn_principal=hdfs "gojn_keytab=$site/hdfs.keytab" gojn_namenode_unit=namenode gojn_wait_minutes=5
+      gojn_principal=hdfs "gojn_keytab=$site/hdfs.keytab" gojn_namenode_unit=namenode gojn_wait_minutes=5 \
+      "gojn_write_list=$scratch/write-list.yml"
   } >"$scratch/inventory"
-  printf '%s\n' 'gojn_from: [m1, m2, m3]' 'gojn_to: [m1, m2, m4]' "gojn_write_list: $scratch/write-list.yml" >"$scratch/move.yml"
   awk '/^```$/ {on = 0} on; /^```yaml$/ {on = 1}' docs/ansible.md >"$scratch/write-list.yml"
   export ANSIBLE_HOME=$scratch/ansible ANSIBLE_DISPLAY_SKIPPED_HOSTS=false ANSIBLE_NOCOLOR=1 LC_ALL=C.UTF-8
   export ANSIBLE_SSH_ARGS="-F none -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=$scratch/known_hosts"
@@ -155,7 +159,7 @@ play() {
   wait "$playbook" || code=$?
   playbook=
   expect "$1" "$2" echo "exit $code, $(grep -oP ' changed=\K\d+' "$output" | awk '{n += $1} END {print n}') changed"
-  [ $code = 0 ] || tail -n 30 "$output"
+  [ $code = 0 ] || [[ $2 = "exit $code,"* ]] || { tail -n 30 "$output" && exit 1; } # The later steps depend on this one.
 }
 
 # kill_at <text> <venv> <playbook> <argument>... kills a run a moment after it has printed the text.
@@ -168,7 +172,7 @@ kill_at() {
   playbook=
 }
 
-what_runs() { if [ "$(pid)" = 0 ]; then echo none; else program; fi; }
+what_runs() { [ "$(pid)" = 0 ] || echo "${name##*-}:$(program)"; }
 running_version() { [ "$(pid)" = 0 ] || inside "/proc/$(pid)/exe" version | cut -d ' ' -f 3; }
 site_state() { each pid && each inside sh -c 'cat /etc/hadoop/*/* /var/lib/dpkg/status /etc/default/* | cksum'; }
 journalnode() { on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/conf.jn journalnode "$@"; }
@@ -189,7 +193,7 @@ switches_to_gojn() {
 
   moment=4 kill_at 'Run what is due' "$oldest" rollout "${package[@]}"
   play "the next run completes the switch" "exit 0, [1-9]* changed" "$oldest" rollout "${package[@]}"
-  expect "the nodes run gojn, and the stopped one stays stopped" "journalnode journalnode journalnode none" each what_runs
+  expect "the nodes run gojn, and the stopped ones stay stopped" "m1:journalnode m2:journalnode m3:journalnode" each what_runs
   play "a second run changes nothing" "exit 0, 0 changed" "$newest" rollout "${package[@]}"
   is_healthy "after the switch"
 }
@@ -203,7 +207,7 @@ upgrades() {
 }
 
 moves_node() {
-  local before move=(change-nodes -e "@$scratch/move.yml")
+  local before move=(change-nodes -e '{gojn_from: [m1, m2, m3], gojn_to: [m1, m2, m4]}')
   before=$(site_state)
   play "change-nodes.yml runs with --check" "exit 0, 1 changed" "$oldest" "${move[@]}" --check
   expect "and changes nothing" "$before" site_state
@@ -211,15 +215,55 @@ moves_node() {
   moment=0 kill_at 'changed: [m2.example.com] => (item=' "$newest" "${move[@]}"
   moment=5 kill_at 'systemctl restart' "$newest" "${move[@]}"
   play "the next run completes the move" "exit 0, [1-9]* changed" "$oldest" "${move[@]}"
-  expect "the new node runs in place of the old one" "journalnode journalnode none journalnode" each what_runs
+  expect "the new node runs in place of the old one" "m1:journalnode m2:journalnode m4:journalnode" each what_runs
   expect "status finds nothing wrong" "*3 of 3 nodes receive*m4:8485*" journalnode status
   play "a second run changes nothing" "exit 0, 0 changed" "$newest" "${move[@]}"
   is_healthy "after the move"
 }
 
+master_step() { # master_step <host> <block of docs/operations.md>
+  on "$1" inside bash -euc "$(block "$2" operations | sed 's/hadoop-hdfs-namenode/namenode/; s|=nn1 NAME_DIR=/data/1/|=m1 NAME_DIR=/data/|')" </dev/null
+}
+
+# loses_master follows "A master host is lost" for the host of the active NameNode.
+loses_master() {
+  local host replace=(change-nodes -e '{gojn_from: [m1, m2, m4], gojn_to: [m1, m4, m5], gojn_lost: [m2]}')
+  on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/conf.nn sh -c "kinit -kt $site/hdfs.keytab hdfs && hdfs haadmin -failover nn1 nn2" >>"$scratch/hdfs.log" 2>&1
+  in_lan ip link set m2 down
+  on m2 inside systemctl stop namenode hadoop-hdfs-zkfc $unit
+  await "the other NameNode takes over" true more_than $(($(acknowledged) + 3))
+  play "change-nodes.yml fails" "exit 2, 0 changed" "$newest" "${replace[@]}"
+  expect "and asks for a standby" "*Which host is to run a standby*" cat "$output"
+
+  for host in m1 "${hosts[@]:2}"; do
+    on "$host" inside sh -c "sed -i 's/m3:8485/m4:8485/; s/m2:8020/m5:8020/; s/m2:9870/m5:9870/' /etc/hadoop/*/hdfs-site.xml"
+  done
+  master_step m1 master-zkfc
+  master_step m5 master-standby
+  second_master=m5
+  sed -i '/^\[hdfs_nn\]$/a m5.example.com' "$scratch/inventory"
+  play "the next run replaces the lost node" "exit 0, [1-9]* changed" "$newest" "${replace[@]}"
+  expect "the new node runs" "m1:journalnode m4:journalnode m5:journalnode" each what_runs
+  expect "status finds nothing wrong" "*3 of 3 nodes receive*m5:8485*" journalnode status
+  is_healthy "after the loss of a master"
+}
+
+grows_to_five() {
+  local grow=(change-nodes -e '{gojn_from: [m1, m4, m5], gojn_to: [m1, m4, m5, m3, m6]}')
+  play "change-nodes.yml fails" "exit 2, [1-9]* changed" "$oldest" "${grow[@]}"
+  expect "and asks about the former member's directory" "*Can the node start empty*" cat "$output"
+  on m3 inside sh -c "systemctl stop $unit && mv /data/journal/ns1 /data/"
+  play "the next run adds two nodes" "exit 0, [1-9]* changed" "$oldest" "${grow[@]}"
+  expect "status finds nothing wrong" "*5 of 5 nodes receive*" journalnode status
+  is_healthy "with five nodes"
+}
+
 switches_back() {
-  play "rollout.yml switches back" "exit 0, [1-9]* changed" "$newest" rollout -e gojn_service_runs=java --limit '!m3*'
-  expect "the nodes run Java" "java java none java" each what_runs
+  local before
+  before=$(each what_runs)
+  play "rollout.yml switches back" "exit 0, [1-9]* changed" "$newest" rollout -e gojn_service_runs=java \
+    --limit "$(sed 's/:journalnode/*/g; s/ /,/g' <<<"$before")"
+  expect "the nodes run Java" "${before//journalnode/java}" each what_runs
   is_healthy "after switching back"
 }
 
@@ -239,13 +283,14 @@ rm -r dist
 make_realm >"$scratch/kdc.log"
 make_site_template
 boot_hosts --bind-ro="$site"
-on m4 inside sed -i s/m3:8485/m4:8485/ /etc/hadoop/conf.jn/hdfs-site.xml # It is the new host.
 start_cluster
 touch "$scratch/writing" "$scratch/acknowledged"
 write &
 switches_to_gojn
 upgrades
 moves_node
+loses_master
+[ "${COMPAT_LONG:-}" != all ] || grows_to_five
 switches_back
 rm "$scratch/writing"
 expect "none of $(acknowledged) acknowledged directories is lost" "" missing

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Stands in for Hadoop's bin/hdfs, which is not among the jars, and also starts ZooKeeper.
 hdfs=org.apache.hadoop.hdfs
+[ "$1" != --config ] || { HADOOP_CONF_DIR=$2 && shift 2; }
 command=$1
 shift
 case $command in

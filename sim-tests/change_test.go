@@ -5,6 +5,7 @@ import (
 	"flag"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,8 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/change"
 	"gojn/internal/admin/remedy"
+	"gojn/internal/admin/status"
+	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver/peers"
 	"gojn/sim-tests/history"
 )
@@ -20,20 +23,23 @@ import (
 const (
 	ruleChangeEnds  = "an operator who follows change-nodes finishes the change"
 	ruleChangeQuiet = "without faults, a change asks nothing and no NameNode aborts"
-	ruleChangeKeeps = "change-nodes never suggests emptying a node that the new list has written to"
+	ruleChangeCalm  = "without faults, status reports no disaster during a change, and restarts nothing"
+	ruleChangeLists = "the lists that NameNodes run with differ by one node at most"
+	ruleChangeVote  = "a wiped member does not get its vote as a new node"
 )
 
 // firstChangeSeed is the lowest seed that changes the set of nodes, instead of running its history's steps.
 const firstChangeSeed = 2_000_000_000
 
-var changes = flag.Int("sim.changes", 27, "how many seeds TestChangesWithGuide runs")
+var changes = flag.Int("sim.changes", 26, "how many seeds TestChangesWithGuide runs")
 
 // A kindOfChange lists the nodes before and after a change.
 type kindOfChange struct {
 	name     string
 	from, to []int
-	lost     bool // the leaving nodes' machines are gone
+	lost     bool // the leaving nodes' hosts are gone
 	oldDir   bool // the new nodes have directories from earlier
+	early    bool // the site files get the final list before the change begins
 }
 
 var kindsOfChange = []kindOfChange{
@@ -43,15 +49,19 @@ var kindsOfChange = []kindOfChange{
 	{name: "three to five with old directories", from: []int{0, 1, 2}, to: []int{0, 1, 2, 3, 4}, oldDir: true},
 	{name: "five to three", from: []int{0, 1, 2, 3, 4}, to: []int{0, 2, 4}},
 	{name: "five to three, of which two are lost", from: []int{0, 1, 2, 3, 4}, to: []int{0, 1, 2}, lost: true},
+	{name: "four to three", from: []int{0, 1, 2, 3}, to: []int{0, 1, 3}},
 	{name: "three to one", from: []int{0, 1, 2}, to: []int{1}},
 	{name: "a move", from: []int{0, 1, 2}, to: []int{0, 3, 2}},
+	{name: "a move of two", from: []int{0, 1, 2}, to: []int{0, 3, 4}},
+	{name: "a move of the only node", from: []int{0}, to: []int{1}},
 	{name: "a move of a lost node", from: []int{0, 1, 2}, to: []int{0, 1, 3}, lost: true},
+	{name: "a former member returns, and the files were changed first", from: []int{0, 1, 2}, to: []int{0, 1, 3}, oldDir: true, early: true},
 }
 
 func kindOfSeed(seed uint64) kindOfChange { return kindsOfChange[seed%uint64(len(kindsOfChange))] }
 
 // TestChangesWithGuide: an operator who follows change-nodes finishes each kind of change, and loses no acknowledged edit, although between
-// any two steps daemons restart, the running ZKFCs fail over, and nodes miss edits.
+// any two steps daemons restart, the ZKFCs fail over, batches are torn, and one disk or host is lost.
 func TestChangesWithGuide(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
@@ -89,8 +99,11 @@ type changeOperator struct {
 	// disturbances is how many more times something may happen between two steps. quiet is set if that has been 0 from the start.
 	disturbances int
 	quiet        bool
-	// leftOver marks the nodes that still have their old directory, untouched by the new list.
-	leftOver [history.MaxNodes]bool
+	// mayLose is set until a disk has been wiped or a host has died. wiped is the node that the operator has yet to join again.
+	mayLose bool
+	wiped   *node
+	// writing is the list that the steps in progress write into the site files, if they do.
+	writing []int
 }
 
 // runChange runs the seed's change, and then checks that any majority of the new list has all edits.
@@ -99,7 +112,8 @@ func (w *world) runChange(seed uint64) string {
 	o := &changeOperator{outage: &outage{repairOperator: &repairOperator{world: w, random: random}}, kindOfChange: kindOfSeed(seed)}
 	defer o.unpublish()
 	o.prepare()
-	for round := 0; round < 150 && !o.failed(); round++ {
+	const rounds = 300
+	for round := 1; !o.failed(); round++ {
 		advice, err := o.ask()
 		if err != nil {
 			o.fail(ruleChangeEnds, "change-nodes: %v", err)
@@ -112,12 +126,25 @@ func (w *world) runChange(seed uint64) string {
 		if advice.Done { // Nothing may happen after the last answer.
 			o.disturbances = 0
 		}
-		o.follow(advice)
-		if round == 149 {
+		if o.follow(advice); o.quiet {
+			o.checkStatus()
+		}
+		if o.disturbances > 0 && len(o.request.Lost) == 0 && !o.early && o.random.IntN(60) == 0 {
+			o.reverse()
+		}
+		if round == rounds {
 			o.fail(ruleChangeEnds, "%s %q", advice.Reason, advice.Lines())
 		}
 	}
 	return "not finished"
+}
+
+// reverse swaps --from and --to.
+func (o *changeOperator) reverse() {
+	o.trace("the operator reverses the change")
+	o.count("change: is reversed")
+	o.from, o.to = o.to, o.from
+	o.request.From, o.request.To = o.request.To, o.request.From
 }
 
 func addressesOf(hosts []int) (nodes []peers.Peer) {
@@ -127,38 +154,60 @@ func addressesOf(hosts []int) (nodes []peers.Peer) {
 	return nodes
 }
 
-// prepare gives the old cluster some history, and all hosts the old list.
+// prepare gives the old cluster some history, and all hosts the old list. On most sites the NameNodes share their hosts and files with
+// nodes, old or new.
 func (o *changeOperator) prepare() {
 	o.request = change.Request{From: addressesOf(o.from), To: addressesOf(o.to),
 		Progress: func(string) admin.Progress { return func(int, int) {} }}
 	o.siteFiles = map[int][]int{}
-	for host := range operatorHost + 1 {
-		o.setList(host, o.from)
-	}
+	o.setAllFiles(o.from)
 	o.size = slices.Max(slices.Concat(o.from, o.to)) + 1
+	hosts := o.random.Perm(o.size)
+	if o.lost { // The simulated operator builds no standby, so two NameNodes must remain.
+		hosts = slices.DeleteFunc(hosts, func(id int) bool { return id == 4 })
+	}
+	for i, id := range hosts[:min(len(hosts), o.random.IntN(2*history.NameNodes), history.NameNodes)] {
+		o.nameNodes[i].sharesHostWith = o.nodes[id]
+	}
 	o.automatic = o.random.IntN(4) > 0
+	o.hidden = o.automatic && o.random.IntN(6) == 0
 	o.restarts = o.random.IntN(2) == 0
 	o.startZKFCs()
 	o.controlNameNodes("start")
 	o.activate(0)
 	for i := range 4 {
 		o.write(false)
-		o.finishOn(0, history.Roll)
+		o.finishOn(o.newestWriter().nameNode.id, history.Roll)
 		if i == 1 && o.oldDir {
 			o.leaveOldDirectories()
+			if o.random.IntN(3) > 0 { // Otherwise the directories are copies, which have the writer's epoch.
+				o.activate(1)
+			}
 		}
 	}
 	for _, id := range o.from {
 		if o.lost && !slices.Contains(o.to, id) {
-			o.nodes[id].crash(history.Kill)
-			o.gone[id] = true
+			o.loseHost(o.nodes[id])
 		}
 	}
-	o.quiet = o.random.IntN(8) == 0
+	if o.early {
+		o.setAllFiles(o.to)
+		o.oldDirectoriesStart()
+	}
+	o.quiet = o.random.IntN(8) == 0 && !o.lost && !o.oldDir
 	if !o.quiet {
-		o.disturbances = 1 + o.random.IntN(20)
+		o.disturbances, o.mayLose = 1+o.random.IntN(30), !o.lost
 	}
 	o.trace("%s; automatic failover: %t, systemd restarts NameNodes: %t", o.name, o.automatic, o.restarts)
+}
+
+// oldDirectoriesStart starts the new nodes and stops the NameNodes, as if the operator had meant to restart everything with the new files.
+func (o *changeOperator) oldDirectoriesStart() {
+	o.write(true)
+	o.controlNameNodes("stop")
+	for _, id := range o.to {
+		o.nodes[id].start()
+	}
 }
 
 // leaveOldDirectories gives the new nodes the files that the first node has now, as if they had left the cluster at this point.
@@ -172,7 +221,6 @@ func (o *changeOperator) leaveOldDirectories() {
 		for _, name := range names {
 			n.put(name, o.nodes[0].disk.read(name))
 		}
-		o.leftOver[n.id] = true
 	}
 }
 
@@ -180,6 +228,12 @@ func (o *changeOperator) setList(host int, list []int) {
 	o.siteFiles[host] = list
 	if host < history.MaxNodes {
 		o.nodes[host].outdatedList = list
+	}
+}
+
+func (o *changeOperator) setAllFiles(list []int) {
+	for host := range operatorHost + 1 {
+		o.setList(host, list)
 	}
 }
 
@@ -191,23 +245,52 @@ func (o *changeOperator) ask() (change.Advice, error) {
 	return change.NextStep(o.ctx, c, o.request)
 }
 
-// follow runs the steps until one fails, and answers the question.
+// checkStatus checks that status does not alarm the operator, or work against the guide.
+func (o *changeOperator) checkStatus() {
+	c, err := o.openCluster(nil)
+	if err != nil {
+		o.fail(ruleChangeCalm, "%v", err)
+		return
+	}
+	report, err := status.Report(o.ctx, c)
+	if err != nil {
+		o.fail(ruleChangeCalm, "%v", err)
+		return
+	}
+	steps := strings.Join(report[0].Lines(), "\n")
+	if report[0].EndangersEdits() || strings.Contains(steps, "systemctl") || strings.Contains(steps, "haadmin") {
+		o.fail(ruleChangeCalm, "%q %s", report[0].Causes, steps)
+	}
+}
+
+// follow runs the steps until one fails or the operator is interrupted, and answers the question. The files change in any order.
 func (o *changeOperator) follow(advice change.Advice) {
-	writesAll := false
-	for _, step := range advice.Next {
+	steps := slices.Clone(advice.Next)
+	if first := slices.IndexFunc(steps, func(s change.Step) bool { return s.Set != nil }); first > 0 {
+		for _, uri := range steps[first].Set {
+			o.writing = hostsIn(uri)
+		}
+		defer func() { o.writing = nil }()
+		own := change.Step{Host: address(operatorHost, 0).Addr().String(), Set: steps[first].Set}
+		steps = append(steps, own)
+		if writes := steps[first:]; !o.quiet {
+			o.random.Shuffle(len(writes), func(i, j int) { writes[i], writes[j] = writes[j], writes[i] })
+		}
+	}
+	for _, step := range steps {
 		o.passTime()
+		if o.disturbances > 0 && o.random.IntN(25) == 0 {
+			o.trace(" the operator is interrupted")
+			return
+		}
 		o.trace(" the operator does on %s: %s%v", step.Host, step.Command, step.Set)
 		if err := o.execute(hostsIn(step.Host)[0], step); err != nil {
 			o.trace(" that fails: %v", err)
 			o.failIfQuiet("%s: %v", step.Command, err)
 			return
 		}
-		writesAll = writesAll || (step.Set != nil && step.Role == change.NameNodeRole)
 	}
 	o.passTime()
-	if writesAll {
-		o.setList(operatorHost, o.to)
-	}
 	if advice.Question != nil {
 		o.answer(advice)
 	}
@@ -222,41 +305,94 @@ func (o *changeOperator) failIfQuiet(format string, args ...any) {
 	}
 }
 
+var (
+	uriInText    = regexp.MustCompile(`qjournal://[^/]*/\w+`)
+	defineInText = regexp.MustCompile(`-D '([^=]+)=([^']*)'`)
+)
+
 func (o *changeOperator) execute(host int, step change.Step) error {
-	if step.Set != nil {
-		o.setList(host, o.to)
+	if host < history.MaxNodes && o.gone[host] {
+		if slices.Contains(o.request.Lost, addressesOf([]int{host})[0]) {
+			o.fail(ruleChangeEnds, "a step for the lost host %s", step.Host)
+		}
+		return errors.New("the host is gone")
+	}
+	for _, uri := range step.Set {
+		o.setList(host, hostsIn(uri))
 		return nil
 	}
 	for command := range strings.SplitSeq(step.Command, " && ") {
 		words := strings.Fields(command)
 		o.count("change: types " + strings.Join(words[:2], " "))
-		is := func(prefix string) bool { return strings.HasPrefix(command, prefix) }
-		var err error
-		switch last := words[len(words)-1]; {
-		case is(`test "$(hdfs getconf`):
-			if strings.Trim(last, "'") != peers.URI(addressesOf(o.siteFiles[host]), jid) {
-				err = errors.New("the host has another list")
-			}
-		case is("journalnode safe-to-restart"): // Without this check, only a NameNode may abort.
-		case is("systemctl") && host < history.MaxNodes:
-			if words[1] != "enable" {
-				o.nodes[host].crash(history.Stop)
-			}
-			if words[1] != "disable" {
-				o.nodes[host].start()
-			}
-		case is("journalnode allow-vote"):
-			err = o.runAllowVote(o.nodes[host], false)
-		case is("hdfs haadmin"):
-			err = o.runHAAdmin(int(last[2] - '1'))
-		case is("hdfs dfsadmin") && o.newestWriter() == nil:
-			err = errors.New("no NameNode is active")
-		default:
-			err = o.executeOn(host, remedy.Step{Command: command})
+		run := o.executeOnNode
+		if step.Role == change.NameNodeRole {
+			run = o.executeOnNameNode
 		}
-		if err != nil {
+		if err := run(host, command); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+func (o *changeOperator) executeOnNode(host int, command string) error {
+	n, words := o.nodes[host], strings.Fields(command)
+	for _, define := range defineInText.FindAllStringSubmatch(command, -1) {
+		o.defines = append(o.defines, hadoopconf.KV{Key: define[1], Value: define[2]})
+	}
+	defer func() { o.defines = nil }()
+	switch words[1] {
+	case "safe-to-restart", "disable": // Without that check, only a NameNode may abort.
+	case "stop":
+		n.crash(history.Stop)
+	case "enable":
+		n.start()
+	case "restart":
+		n.crash(history.Stop)
+		n.start()
+	case "join":
+		return o.joinWith(n, hostsIn(o.defines[0].Value))
+	case "allow-vote":
+		return o.runAllowVote(n, false)
+	default:
+		return errors.New("the operator cannot do that")
+	}
+	return nil
+}
+
+// joinWith runs join on n, with the given list in place of that in its site files.
+func (o *changeOperator) joinWith(n *node, list []int) error {
+	defer func(own []int) { o.siteFiles[n.id] = own }(o.siteFiles[n.id])
+	o.siteFiles[n.id] = list
+	return o.joinByCommand(n)
+}
+
+func (o *changeOperator) executeOnNameNode(host int, command string) error {
+	id := slices.IndexFunc(o.nameNodes[:], func(n *nameNode) bool { return n.host() == host })
+	words := strings.Fields(command)
+	last := words[len(words)-1]
+	switch {
+	case strings.Contains(command, " getconf "):
+		uris := uriInText.FindAllString(command, -1)
+		if !slices.Contains(uris, peers.URI(addressesOf(o.siteFiles[host]), jid)) {
+			o.setList(host, hostsIn(uris[len(uris)-1])) // The message asks for that.
+			return errors.New("the host had another list")
+		}
+	case last == remedy.NameNodeUnit:
+		o.controlNameNode(id, words[1])
+		o.early = false
+	case last == remedy.ZKFCUnit:
+		o.zkfc[id] = true
+	case strings.Contains(command, "-transitionToStandby"):
+		if o.nameNodes[id].active() != nil {
+			o.standby[id] = o.finishOn(id, history.Shutdown) == done
+		}
+	case words[1] == "haadmin":
+		return o.runHAAdmin(int(last[2] - '1'))
+	case words[1] != "dfsadmin" || o.newestWriter() == nil:
+		return errors.New("the operator cannot do that")
+	case o.finishOn(o.newestWriter().nameNode.id, history.Roll) != done:
+		return errors.New("the roll has failed")
 	}
 	return nil
 }
@@ -272,113 +408,104 @@ func (o *changeOperator) runHAAdmin(target int) error {
 	return nil
 }
 
-// answer answers a question truthfully. It does nothing about a fault that is left to status, because all faults here pass by themselves.
+// answer answers a question truthfully. Of the faults that are left to status, only a wiped disk does not pass by itself.
 func (o *changeOperator) answer(advice change.Advice) {
 	text := advice.Question.Text
 	o.count("change: is asked: " + text[:strings.Index(text, "?")])
-	switch n := o.nodes[hostsIn(advice.Reason)[0]%history.MaxNodes]; {
-	case strings.Contains(text, "--lost") && o.lost:
-		o.request.Lost = append(o.request.Lost, addressesOf([]int{n.id})...)
+	o.failIfQuiet("%s %s", advice.Reason, text)
+	n := o.nodes[hostsIn(advice.Reason)[0]%history.MaxNodes]
+	switch {
+	case strings.Contains(text, "--lost") && o.declareLost():
+	case o.wiped != nil && o.rejoin():
 	case strings.Contains(text, "move the directory"):
-		if !o.leftOver[n.id] {
-			o.fail(ruleChangeKeeps, "%s", advice.Reason)
-		}
-		o.leftOver[n.id] = false
 		n.crash(history.Stop)
 		n.disk.wipe()
-	case strings.Contains(text, "Keep the directory"), strings.Contains(text, "Were the site files changed only after"):
-		o.failIfQuiet("%s %s", advice.Reason, text)
-		if id := slices.IndexFunc(o.nameNodes[:], o.hasNewList); id >= 0 && o.newestWriter() == nil {
-			o.activateOnly(id)
-		}
-	default:
-		o.failIfQuiet("%s %s", advice.Reason, text)
-	}
-}
-
-func (o *changeOperator) hasNewList(n *nameNode) bool { return slices.Equal(n.list, o.to) }
-
-// passTime lets the clients write and the daemons act. It may disturb the cluster first.
-func (o *changeOperator) passTime() {
-	if o.disturbances > 0 && o.random.IntN(3) == 0 {
-		o.disturbances--
-		for range 1 + o.random.IntN(4) {
-			o.write(true)
-			o.disturb()
-			o.letDaemonsAct()
-		}
-	}
-	time.Sleep(time.Second)
-	o.write(false)
-	o.letDaemonsAct()
-	o.checkFiles()
-}
-
-// write has the active NameNode write a batch. If lossy is set, as many nodes miss it as that NameNode can spare.
-func (o *changeOperator) write(lossy bool) {
-	a := o.newestWriter()
-	if a == nil {
-		return
-	}
-	s := plainStep(history.Write)
-	s.NameNode = a.nameNode.id
-	working := slices.DeleteFunc(slices.Clone(a.channels), func(c *channel) bool { return !c.ackedLastBatch() || c.node.running() == nil })
-	o.random.Shuffle(len(working), func(i, j int) { working[i], working[j] = working[j], working[i] })
-	for i := history.Majority(len(a.channels)); lossy && i < len(working); i++ {
-		s.Mishaps = append(s.Mishaps, history.Mishap{Node: working[i].node.id, Call: history.Journal, Fate: history.Lost})
-	}
-	if outcome := o.finish(s); outcome != done {
-		o.count("change: a NameNode aborts")
-		o.failIfQuiet("a NameNode aborts: %s", outcome)
-	}
-}
-
-// disturb restarts a daemon that runs, or has the ZKFCs fail over, or lets a standby roll and read the edits.
-func (o *changeOperator) disturb() {
-	id, n := o.random.IntN(history.NameNodes), o.nodes[o.random.IntN(o.size)]
-	nameNode := o.nameNodes[id]
-	event := ""
-	switch kind := o.random.IntN(8); {
-	case kind < 3 && (o.standby[id] || nameNode.active() != nil):
-		event = "a NameNode restarts"
-		o.controlNameNode(id, "restart")
-	case kind < 6 && kind >= 3 && o.standby[id] && o.zkfc[id]: // The other ZKFC has restarted, or lost its session.
-		event = "the ZKFCs fail over"
-		o.activate(id)
-	case kind == 6 && n.running() != nil:
-		event = "a node restarts"
-		n.crash(history.Kill)
+	case strings.Contains(text, "Can HDFS pause?"):
+		o.setList(n.id, o.siteFiles[operatorHost])
+		n.crash(history.Stop)
 		n.start()
-	case kind == 7 && o.standby[id] && o.newestWriter() != nil:
-		event = "a standby rolls and reads"
-		o.finishOn(o.newestWriter().nameNode.id, history.Roll)
-		o.finishOn(id, history.Tail)
-	default:
-		return
+	case strings.Contains(text, "the way back"):
+		o.goBack(hostsIn(uriInText.FindString(text)))
 	}
-	o.trace("the change is disturbed: %s (%s, %s)", event, nameNode.name(), history.Host(n.id))
-	o.count("change: " + event)
 }
+
+// declareLost names the hosts that are gone in --lost, and takes them out of --to. It reports whether that changes anything.
+func (o *changeOperator) declareLost() bool {
+	var gone []int
+	for id := range o.size {
+		if o.gone[id] {
+			gone = append(gone, id)
+		}
+	}
+	isNews := len(gone) > len(o.request.Lost)
+	o.to = slices.DeleteFunc(slices.Clone(o.to), func(id int) bool { return o.gone[id] })
+	o.request.To, o.request.Lost = addressesOf(o.to), addressesOf(gone)
+	return isNews
+}
+
+// rejoin lets the wiped node join again, as status would advise. It reports whether it has done something.
+func (o *changeOperator) rejoin() bool {
+	n := o.wiped
+	if n.formatted() || !slices.Contains(o.siteFiles[operatorHost], n.id) {
+		o.wiped = nil
+		return false
+	}
+	if !slices.Contains(o.siteFiles[n.id], n.id) { // The operator was interrupted before this file.
+		o.setList(n.id, o.siteFiles[operatorHost])
+	}
+	err := o.joinByCommand(n)
+	o.trace(" the operator joins %s: %v", history.Host(n.id), err)
+	return err == nil
+}
+
+// goBack writes a list into all site files, and restarts the NameNodes that run with another.
+func (o *changeOperator) goBack(list []int) {
+	o.trace(" the operator goes back to %v", list)
+	o.count("change: goes back")
+	o.setAllFiles(list)
+	o.early = false
+	for id, n := range o.nameNodes {
+		if !o.isGone(n) && distance(n.list, list) > 0 {
+			o.controlNameNode(id, "restart")
+		}
+	}
+}
+
+func distance(a, b []int) (count int) {
+	for id := range history.MaxNodes {
+		if slices.Contains(a, id) != slices.Contains(b, id) {
+			count++
+		}
+	}
+	return count
+}
+
+func (o *changeOperator) isGone(n *nameNode) bool {
+	return n.sharesHostWith != nil && o.gone[n.sharesHostWith.id]
+}
+
+func (o *changeOperator) runs(n *nameNode) bool { return o.standby[n.id] || n.active() != nil }
 
 // checkResult checks the state of the daemons. Then each NameNode takes over from the fsimage, without as many nodes as it can spare.
 func (o *changeOperator) checkResult() string {
 	for _, n := range o.nodes[:o.size] {
 		stays := slices.Contains(o.to, n.id)
-		if stays != (n.running() != nil) || (stays && len(o.to) > 1 && !slices.Equal(n.startedWithList, o.to)) {
+		if stays != (n.running() != nil) || (stays && len(o.to) > 2 && distance(n.startedWithList, o.to) > 0) {
 			o.fail(ruleChangeEnds, "%s runs: %t, with the list %v", history.Host(n.id), n.running() != nil, n.startedWithList)
 		}
 	}
-	for _, i := range o.random.Perm(len(o.to))[:len(o.to)/2] {
+	for _, i := range o.random.Perm(len(o.to))[:len(o.to)-history.Majority(len(o.to))] {
 		o.nodes[o.to[i]].crash(history.Kill)
 	}
-	for id, n := range o.nameNodes {
-		if !o.hasNewList(n) || o.zkfc[id] != o.automatic || (!o.standby[id] && n.active() == nil) {
+	remaining := slices.DeleteFunc(slices.Clone(o.nameNodes[:]), o.isGone)
+	for _, n := range remaining {
+		if distance(n.list, o.to) > 0 || o.zkfc[n.id] != o.automatic || !o.runs(n) {
 			o.fail(ruleChangeEnds, "%s has the list %v, or it or its ZKFC does not run", n.name(), n.list)
 		}
 	}
-	for id, n := range o.nameNodes {
-		o.controlNameNode(id, "restart")
-		if o.activate(id); n.active() == nil {
+	for _, n := range remaining {
+		o.controlNameNode(n.id, "restart")
+		if o.activate(n.id); n.active() == nil {
 			o.fail(ruleChangeEnds, "%s cannot take over afterwards: %v", n.name(), n.failure)
 		}
 	}

@@ -37,6 +37,7 @@ type daemons struct {
 	aborted *nameNode               // the NameNode that has last failed to become active
 
 	gone      [history.MaxNodes]bool // the JournalNodes' machines that do not even refuse a command's connection
+	defines   []hadoopconf.KV        // the -D options of the command that is being run
 	published []func()               // each closes the ports of one host
 }
 
@@ -80,7 +81,7 @@ func (o *outage) controlNameNode(id int, verb string) {
 	}
 	n.die()
 	n.applied = 0
-	n.list = o.siteFiles[history.MaxNodes+id]
+	n.list = o.siteFiles[n.host()]
 	o.standby[id] = verb != "stop"
 }
 
@@ -140,8 +141,11 @@ func (o *outage) openCluster(n *node) (*admin.Cluster, error) {
 	options.Dial = func(ctx context.Context, network, to string) (net.Conn, error) {
 		host := hostsIn(to)[0]
 		if (o.hidden && strings.HasSuffix(to, fmt.Sprint(":", zkfcPort))) || (host < history.MaxNodes && o.gone[host]) {
-			<-ctx.Done()
-			return nil, ctx.Err()
+			select { // net/http does not cancel a dial together with its request.
+			case <-ctx.Done():
+			case <-o.ctx.Done():
+			}
+			return nil, os.ErrDeadlineExceeded
 		}
 		return from.dial(ctx, network, to)
 	}
@@ -150,21 +154,22 @@ func (o *outage) openCluster(n *node) (*admin.Cluster, error) {
 	}
 	o.unpublish()
 	var names []string
-	for id, nameNode := range o.nameNodes {
+	for _, nameNode := range o.nameNodes {
 		names = append(names, nameNode.name())
-		define("dfs.namenode.rpc-address.ns."+nameNode.name(), address(history.MaxNodes+id, 8020))
-		define("dfs.namenode.http-address.ns."+nameNode.name(), address(history.MaxNodes+id, imagePort))
+		define("dfs.namenode.rpc-address.ns."+nameNode.name(), address(nameNode.host(), 8020))
+		define("dfs.namenode.http-address.ns."+nameNode.name(), address(nameNode.host(), imagePort))
 		o.publish(nameNode)
 	}
 	define("dfs.nameservices", jid)
 	define("dfs.ha.namenodes.ns", strings.Join(names, ","))
 	define("dfs.ha.automatic-failover.enabled", o.automatic)
+	options.Conf.Defines = append(options.Conf.Defines, o.defines...)
 	return admin.Open(o.ctx, options)
 }
 
 // publish opens the ports of the daemons that run on a NameNode's host, and serves the parts of /jmx that the commands query.
 func (o *outage) publish(n *nameNode) {
-	p := &process{net: o.net, host: history.MaxNodes + n.id}
+	p := &process{net: o.net, host: n.host()}
 	o.published = append(o.published, p.kill)
 	if o.zkfc[n.id] {
 		_, _ = p.listen("tcp", address(p.host, zkfcPort).String()) // The addresses are valid.

@@ -26,6 +26,7 @@
 //	daemons            the NameNodes' directories, their ZKFCs and systemd during an outage
 //	disaster           outages in which most nodes lose edits, and what counts as a loss in them
 //	change             an operator who changes the set of nodes with change-nodes
+//	changefaults       what happens to the cluster between that operator's steps
 //	regressions*       histories for bugs that the simulation has found
 //	planted*           deliberate bugs that the simulation must detect
 //	scripted           fixed scenarios for rules that random histories do not exercise

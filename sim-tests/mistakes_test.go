@@ -204,8 +204,8 @@ func (w *world) clone(segments int) bool {
 	return true
 }
 
-// removeNodes keeps the order of "Remove nodes" in docs/operations.md, up to the failover. The remaining nodes keep the old list
-// of JournalNodes until their next start.
+// removeNodes takes two of five nodes out while no NameNode runs, once the others have all segments. Those keep the old list of
+// JournalNodes until their next start.
 func (w *world) removeNodes() string {
 	a := w.newestWriter()
 	if w.size != history.MaxNodes || a == nil || w.unfinished != nil {

@@ -383,12 +383,13 @@ var plantedFaults = []plantedFault{
 		"internal/admin/diagnose/namenodes.go", "if «FAULT || »!d.HasSeveralCandidates() || findForeignNameNode(d)"}},
 
 	// The guide to changing the set of nodes
-	{"the ZKFCs keep running while nodes are added", byChange(70), []string{
-		"internal/admin/change/namenodes.go", "if «FAULT || »g.majoritiesMeet() || g.allHave(NewList) {\n\t\treturn Advice{}"}},
-	{"the old active NameNode becomes a standby while nodes are added", byChange(70), []string{
-		"internal/admin/change/facts.go", "return «FAULT && len(g.Leaving) == 0 && g.countWith(NewList) > 0 || »len(g.Leaving) > 0 &&"}},
-	{"the list is shortened while the leaving nodes run", byChange(31), []string{
-		"internal/admin/change/change.go", "«if FAULT { return 0 }\n»\treturn min(len(c.Leaving),"}},
-	{"a new node keeps its old directory", byChange(1), []string{
-		"internal/admin/change/newnodes.go", "if «FAULT || »!n.Formatted || g.newListWroteLast()"}},
+	{"the guide skips a list", byChange(2), []string{
+		"internal/admin/change/change.go", "«if FAULT { return c.To }\n»\tleaving, missing :=",
+		"internal/admin/change/checks.go", "«if FAULT { return Advice{} }\n»\tlists := g.knownLists()"}},
+	{"the gate opens before the former active NameNode has restarted", byChange(2), []string{
+		"internal/admin/change/guide.go", "if «(!FAULT || n.State == \"active\") && »n.List != nil &&"}},
+	{"a wiped member votes as a new node", byChange(1), []string{
+		"internal/admin/allowvote/newnode.go", "if «!FAULT && (»err != nil || !c.SameNodes(ctx, list, listed)«)» {"}},
+	{"the guide starts a NameNode with files that were changed too early", byChange(53), []string{
+		"internal/admin/change/checks.go", "«if FAULT { return Advice{} }\n»\tlists := g.knownLists()"}},
 }

@@ -27,6 +27,8 @@ type nameNode struct {
 	id    int
 	// list, if not nil, has the nodes that the NameNode found in its own site files when it started.
 	list []int
+	// sharesHostWith, if not nil, is the node on whose host the NameNode runs.
+	sharesHostWith *node
 
 	mu          sync.Mutex
 	writer      *writer           // current process, or nil
@@ -39,6 +41,13 @@ type nameNode struct {
 }
 
 func (n *nameNode) name() string { return history.Host(history.MaxNodes + n.id) }
+
+func (n *nameNode) host() int {
+	if n.sharesHostWith != nil {
+		return n.sharesHostWith.host()
+	}
+	return n.world.base + history.MaxNodes + n.id
+}
 
 // hold blocks until the next release and reports whether the held call or response should be delivered.
 func (n *nameNode) hold() bool {
@@ -147,7 +156,7 @@ type writer struct {
 
 func (n *nameNode) newWriter() *writer {
 	world := n.world
-	w := &writer{world: world, nameNode: n, process: &process{net: world.net, host: world.base + history.MaxNodes + n.id}}
+	w := &writer{world: world, nameNode: n, process: &process{net: world.net, host: n.host()}}
 	w.ctx, w.end = context.WithCancel(world.ctx)
 	world.writers = append(world.writers, w)
 	for id, node := range world.nodes[:world.size] {

@@ -32,7 +32,7 @@ not vote: it takes no part in failovers. /health shows this as voteError. This c
 or in its container, as root or as the JournalNode user. The node may be running.
 
 Usually the node votes again as soon as a NameNode starts a log segment on it. You need the command only if too few nodes vote to form a
-majority. Use it only on the node that 'journalnode status' names, or when you grow from one node to three.
+majority. Use it only on the node that 'journalnode status' or 'journalnode change-nodes' names.
 
 The command queries the other JournalNodes in dfs.namenode.shared.edits.dir. It refuses if a NameNode could then become active without
 acknowledged edits, or if it cannot rule that out. If most nodes may have lost edits, it also refuses while a ZKFC is running.`,

@@ -22,12 +22,12 @@ NODES is a list of hosts or host:port, separated by commas. The command changes 
 their ZKFCs, and prints the next step, its host and its reason. Run that step, and then this command again with the same arguments, until
 the exit code is 0. The exit code is 1 while steps remain, and 2 if the change is refused or the command cannot query the cluster.
 
-The command covers going from one or two nodes to three, from three to five, from five to three and from three to one, and moving one
-node of three or more. Run it on the host of a node that stays, before you change any site file.`,
+The list changes by one node at a time, and the NameNodes restart once for each list. Run the command on the host of a node that stays,
+before you change any site file.`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "from", Usage: "the old list of `NODES`"},
 			&cli.StringFlag{Name: "to", Usage: "the new list of `NODES`"},
-			&cli.StringSliceFlag{Name: "lost", Usage: "assume that the leaving `NODES` do not run, and will never start again"},
+			&cli.StringSliceFlag{Name: "lost", Usage: "promise that no JournalNode, NameNode or ZKFC on the hosts of `NODES` starts again with its old files"},
 			jsonFlag()}, connectionFlags()...),
 		Action: toolAction(0, withDefaultConf(changeNodes)),
 	}

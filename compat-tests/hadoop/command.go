@@ -25,7 +25,8 @@ var hdfsCommands = map[string]string{
 // original, it reads its configuration from HADOOP_CONF_DIR.
 func (s *Site) WriteHDFS(dir string) error {
 	const conf = "$HADOOP_CONF_DIR"
-	text := "#!/bin/sh\n# Stands in for Hadoop's bin/hdfs, which is not among the jars.\ncommand=$1\nshift\ncase $command in\n"
+	text := "#!/bin/sh\n# Stands in for Hadoop's bin/hdfs, which is not among the jars.\n" +
+		"[ \"$1\" != --config ] || { HADOOP_CONF_DIR=$2 && shift 2; }\ncommand=$1\nshift\ncase $command in\n"
 	for _, name := range slices.Sorted(maps.Keys(hdfsCommands)) {
 		argv := s.Install.argv(javaCommand{conf: conf, heap: "128m", class: hdfsCommands[name]}, filepath.Join(s.Dir, "tmp"))
 		for i, arg := range argv {

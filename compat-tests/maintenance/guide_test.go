@@ -19,22 +19,22 @@ import (
 	"gojn/internal/testing/nodetest"
 )
 
-// TestChangeNodes_SecureWithZKFC: with Kerberos, ZKFCs and an observer, the steps of change-nodes grow one node to three, and then move
-// one of them. The observer is an observer afterwards.
+// TestChangeNodes_SecureWithZKFC: with Kerberos, ZKFCs and an observer, the steps of change-nodes grow three nodes to five. The
+// observer is an observer afterwards.
 func TestChangeNodes_SecureWithZKFC(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
-		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, 4),
+		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, 5),
 			AutomaticFailover: true, Observer: true, NameNodes: noRolls})
-		four := p.Journals
-		check(t, p.ListJournals(1))
+		five := p.Journals
+		check(t, p.ListJournals(3))
 		r, book := &runbookCluster{Pair: p}, readRunbook(t)
-		for _, j := range four {
+		for _, j := range five {
 			r.machines = append(r.machines, newMachine(p, book, j))
 		}
-		p.Journals = four[:1]
+		p.Journals = five[:3]
 		p.StartAutomaticHA()
-		p.Journals = four
+		p.Journals = five
 		must(p.Observer.Run(ctx, "-bootstrapStandby", "-nonInteractive"))(t)
 		check(t, p.Observer.Start(ctx))
 		must(r.machines[0].shell("echo Y | hdfs haadmin -transitionToObserver -forcemanual " + p.Observer.ID))(t)
@@ -42,8 +42,7 @@ func TestChangeNodes_SecureWithZKFC(t *testing.T) {
 		p.StartLoad(hacluster.LongPause, p.Addresses()...)
 		p.AwaitOps(50)
 
-		r.beginChange(four[:1], four[:3]).follow()
-		g := r.beginChange(four[:3], four[1:])
+		g := r.beginChange(five[:3], five)
 		g.follow()
 		check(t, p.Observer.WaitState(ctx, "observer"))
 		check(t, p.StartController(2)) // haadmin -failover needs each NameNode's ZKFC.

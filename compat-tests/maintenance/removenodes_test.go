@@ -22,7 +22,7 @@ func TestRemoveNodes(t *testing.T) {
 				r := newRunbookCluster(t, ctx, site, before, before)
 				r.leaveOut(r.Journals[:before/2])
 				g := r.beginChange(r.Journals, r.Journals[:after])
-				r.RequireUndisturbed("nodes are stopped for good", func() { g.followUntil("restart hadoop-hdfs-namenode") })
+				r.RequireUndisturbed("the nodes catch up", func() { g.followUntil("restart hadoop-hdfs-namenode") })
 				g.follow()
 				r.beginChange(g.to, g.from).mustAskAboutDirectory()
 				g.failOverWithoutOldNodes()
@@ -31,16 +31,14 @@ func TestRemoveNodes(t *testing.T) {
 	}
 }
 
-// mustAskAboutDirectory starts the new nodes, requires change-nodes to ask about their directories, and stops them again.
+// mustAskAboutDirectory starts the first new node, requires change-nodes to ask about its directory, and stops it again.
 func (g *guidedChange) mustAskAboutDirectory() {
 	g.T.Helper()
 	g.do(g.ask())
-	if advice := g.ask(); advice.Question == nil || !strings.Contains(advice.Question.Text, "left over from earlier") {
-		g.T.Errorf("change-nodes does not notice the old directories: %+v", advice)
+	if advice := g.ask(); advice.Question == nil || !strings.Contains(advice.Reason, "from an earlier time") {
+		g.T.Errorf("change-nodes does not notice the old directory: %+v", advice)
 	}
-	for _, j := range g.to[len(g.from):] {
-		check(g.T, j.Stop())
-	}
+	check(g.T, g.to[len(g.from)].Stop())
 }
 
 // TestMoveNode: the steps of change-nodes replace the third node with a fourth under load. The functions in namenode-functions.sh tell the
@@ -52,7 +50,7 @@ func TestMoveNode(t *testing.T) {
 		g := r.beginChange(r.Journals[:3], []*hadoop.JournalNode{r.Journals[0], r.Journals[1], r.Journals[3]})
 		functions := fmt.Sprintf(". '%s/packaging/namenode-functions.sh'; NODES='%s'; has_list %s",
 			must(hadoop.RepositoryRoot())(t), addresses(g.to), r.NameNodes[1].HTTP)
-		r.RequireUndisturbed("a node is stopped for good", func() { g.followUntil("restart hadoop-hdfs-namenode") })
+		r.RequireUndisturbed("the new node joins", func() { g.followUntil("restart hadoop-hdfs-namenode") })
 		if _, err := r.machines[0].shell(functions); err == nil || !strings.Contains(err.Error(), "has another list: qjournal") {
 			t.Errorf("a NameNode with the old list: %v", err)
 		}

@@ -27,8 +27,8 @@ var secureBlocks = []string{"login"}
 // sequenceBlocks names the runbook blocks that TestProceduresInSequence runs and TestRollingReplacement does not.
 var sequenceBlocks = []string{"restart", "join"}
 
-// changeBlocks names the runbook blocks that the tests of adding, removing and moving nodes run.
-var changeBlocks = []string{"change"}
+// changeBlocks names the runbook blocks that the tests of changing the set of nodes run, here and in scripts/ansible-test.sh.
+var changeBlocks = []string{"change", "master-zkfc", "master-standby"}
 
 // A runbook holds the shell blocks of docs/operations.md, keyed by the name in the comment above each block.
 type runbook struct {

@@ -53,14 +53,15 @@ type Cluster struct {
 	Journals []peers.Journal
 	FS       vfs.FS
 
-	options        Options
-	configured     []peers.Journal     // all journals listed in the configuration
-	sentNotes      []string            // messages already passed to Options.Note
-	missedBySearch map[peers.Peer]bool // nodes that did not respond to the last search for all journals
-	nameservices   *sync.Map           // the nameservice of each peers.Journal that a NameNode has confirmed
-	peers          *peers.Peers
-	peersConfig    peers.Config
-	tls            *ssl.NodeClient
+	options          Options
+	configured       []peers.Journal     // all journals listed in the configuration
+	sentNotes        []string            // messages already passed to Options.Note
+	missedBySearch   map[peers.Peer]bool // nodes that did not respond to the last search for all journals
+	nameservices     *sync.Map           // the nameservice of each peers.Journal that a NameNode has confirmed
+	ignoredNameNodes []NameNode
+	peers            *peers.Peers
+	peersConfig      peers.Config
+	tls              *ssl.NodeClient
 	logins
 }
 

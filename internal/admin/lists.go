@@ -50,33 +50,56 @@ func (c *Cluster) SameNodes(ctx context.Context, a, b []peers.Peer) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(node peers.Peer) bool { return !c.IsAmong(ctx, node, b) })
 }
 
-// NameNodeUses reports whether the running NameNode n uses exactly the given JournalNodes. The addresses to which it connects decide,
-// as far as possible. Only if one of the nodes has no address among them do the names in its configuration decide, because that node
-// may have left DNS, or the NameNode may reach it over another network.
-func (c *Cluster) NameNodeUses(ctx context.Context, n NameNode, nodes []peers.Peer) (bool, error) {
+// Respell returns a copy of nodes in which each entry that leads to one of the known nodes is replaced by that node.
+func (c *Cluster) Respell(ctx context.Context, nodes, known []peers.Peer) []peers.Peer {
+	nodes = slices.Clone(nodes)
+	for i, node := range nodes {
+		isSame := func(other peers.Peer) bool { return c.IsAmong(ctx, other, []peers.Peer{node}) }
+		if found := slices.IndexFunc(known, isSame); found >= 0 && !slices.Contains(known, node) {
+			nodes[i] = known[found]
+		}
+	}
+	return nodes
+}
+
+// NameNodeList returns the JournalNodes that the running NameNode n uses, spelled like the known nodes. The addresses to which it
+// connects decide, as far as possible. Only if one of them belongs to no known node do the names in its configuration decide, because
+// that node may have left DNS, or the NameNode may reach it over another network.
+func (c *Cluster) NameNodeList(ctx context.Context, n NameNode, known []peers.Peer) ([]peers.Peer, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
 	var status string
 	if err := c.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "NameJournalStatus", &status); err != nil {
-		return false, err
+		return nil, err
 	}
 	used := parseJournalStatus(status)
-	isUnused := func(node peers.Peer) bool {
+	list := slices.DeleteFunc(slices.Clone(known), func(node peers.Peer) bool {
 		return !slices.ContainsFunc(c.peers.Addresses(ctx, node), func(a netip.AddrPort) bool { return slices.Contains(used, a) })
-	}
-	switch {
-	case used != nil && len(used) != len(nodes):
-		return false, nil
-	case !slices.ContainsFunc(nodes, isUnused):
-		return true, nil
+	})
+	if used != nil && len(list) == len(used) {
+		return list, nil
 	}
 	client, err := c.HTTP(ctx, n.URL)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	conf, err := javanode.ReadConf(ctx, client)
+	if err != nil {
+		return nil, err
+	}
 	// NameNode.initializeGenericKeys has put the NameNode's own value into the key without a suffix.
-	return c.SameNodes(ctx, peers.NodesOf(conf[sharedEditsKey].Text), nodes), err
+	named := peers.NodesOf(conf[sharedEditsKey].Text)
+	if len(named) == 0 || (used != nil && len(named) != len(used)) {
+		return nil, errors.New(n.URL + "/conf does not show the list that the NameNode uses")
+	}
+	return c.Respell(ctx, named, known), nil
+}
+
+// WithoutNameNodes returns a Cluster that ignores the given NameNodes.
+func (c *Cluster) WithoutNameNodes(ignored []NameNode) *Cluster {
+	other := *c
+	other.ignoredNameNodes = ignored
+	return &other
 }
 
 // RunningLists holds the values of dfs.namenode.shared.edits.dir and its variants with which a JournalNode was started, by key.

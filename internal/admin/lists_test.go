@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"gojn/internal/testing/nodetest"
@@ -21,20 +22,20 @@ func respondWithConf(keys ...string) http.HandlerFunc {
 	}
 }
 
-// TestNameNodeUses: the addresses to which a NameNode connects show its list. Its /conf decides only if one of them is in doubt.
-func TestNameNodeUses(t *testing.T) {
+// TestNameNodeList: the addresses to which a NameNode connects show its list. Its /conf decides only if one of them is in doubt.
+func TestNameNodeList(t *testing.T) {
 	const same, other = "qjournal://jn1;alias-jn2;jn3/ns1", "qjournal://jn1;jn2;jn4/ns1"
 	for name, test := range map[string]struct {
 		state, addresses, conf string
-		want                   bool
+		want                   string
 		err                    string
 	}{
-		"the same addresses":    {addresses: "127.0.0.3:8485;127.0.0.2:8485;127.0.0.1:8485", conf: other, want: true},
-		"more addresses":        {addresses: "127.0.0.1:8485;127.0.0.2:8485;127.0.0.3:8485;127.0.0.4:8485", conf: same},
-		"another node":          {addresses: "127.0.0.1:8485;127.0.0.2:8485;127.0.0.4:8485", conf: other},
-		"a name has moved":      {addresses: "127.0.0.1:8485;127.0.0.2:8485;127.0.0.9:8485", conf: same, want: true},
-		"unreadable addresses":  {addresses: "jn1", conf: same, want: true},
-		"a shorter list":        {addresses: "jn1", conf: "qjournal://jn1;jn2/ns1"},
+		"known addresses":       {addresses: "127.0.0.3:8485;127.0.0.2:8485;127.0.0.1:8485", conf: other, want: "123"},
+		"fewer addresses":       {addresses: "127.0.0.1:8485;127.0.0.3:8485", conf: same, want: "13"},
+		"more addresses":        {addresses: "127.0.0.1:8485;127.0.0.2:8485;127.0.0.3:8485;127.0.0.4:8485", conf: same, err: "does not show"},
+		"another node":          {addresses: "127.0.0.1:8485;127.0.0.2:8485;127.0.0.4:8485", conf: other, want: "124"},
+		"a name has moved":      {addresses: "127.0.0.1:8485;127.0.0.2:8485;127.0.0.9:8485", conf: same, want: "123"},
+		"unreadable addresses":  {addresses: "jn1", conf: same, want: "123"},
 		"/conf is not readable": {addresses: "jn1", err: "404"},
 		"/jmx is not readable":  {state: "forbidden", conf: same, err: "403"},
 	} {
@@ -45,9 +46,13 @@ func TestNameNodeUses(t *testing.T) {
 				web.Handle("/conf", respondWithConf(sharedEditsKey, test.conf))
 			}
 			c := fakeCluster{nodes: []*fakeNode{{}, {}, {}, {}}, noRPC: true, nameNode: web}.open(t)
-			got, err := c.NameNodeUses(t.Context(), NameNode{URL: "http://nn1:9870"}, []peers.Peer{jn(1), jn(2), jn(3)})
+			list, err := c.NameNodeList(t.Context(), NameNode{URL: "http://nn1:9870"}, []peers.Peer{jn(1), jn(2), jn(3)})
+			got := ""
+			for _, node := range list {
+				got += strings.TrimPrefix(node.Host, "jn")
+			}
 			if got != test.want || !errorMatches(err, test.err) {
-				t.Errorf("%t, %v", got, err)
+				t.Errorf("%s, %v", got, err)
 			}
 		})
 	}

@@ -76,7 +76,10 @@ func (c *Cluster) ConfiguredNameNodes(ctx context.Context, j peers.Journal) ([]N
 			return nil, errUnknownNameservice
 		}
 	}
-	return c.nameNodesOf(s, ns, j)
+	all, err := c.nameNodesOf(s, ns, j)
+	return slices.DeleteFunc(all, func(n NameNode) bool {
+		return slices.ContainsFunc(c.ignoredNameNodes, func(ignored NameNode) bool { return ignored.Address == n.Address })
+	}), err
 }
 
 // LocalNameNode returns the NameNode of journal j that is configured to run on this machine. If there are several,

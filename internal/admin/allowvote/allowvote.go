@@ -122,6 +122,13 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 				"Instead of allow-vote, %s, and run %s",
 				newest.Name, fault.StopSafely, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
 	}
+	switch promised, err := checkNewNode(r.Cluster); {
+	case err == nil:
+		return "the journal in " + r.Root + " takes part in failovers as soon as a NameNode names this node" + nextStep,
+			allow(journal.Permission{Note: r.Note, Promised: promised})
+	case !errors.Is(err, errMember) && !r.AcceptLoss:
+		return "", err
+	}
 	others, atRisk, refusal := checkSafeToVote(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
 		return "", fmt.Errorf("%w. If the other nodes are permanently lost, see %s", refusal, remedy.LostDisks)

@@ -21,8 +21,8 @@ type Advice struct {
 	// Next lists steps to run in order, until one fails. If there are no steps and no Question, the operator only has to wait.
 	Next     []Step           `json:"next"`
 	Question *remedy.Question `json:"question,omitempty"`
-	// NeedsVerification is set if the advice depends on Journal.Verified, which is expensive. The caller sets it and asks again.
-	NeedsVerification bool `json:"-"`
+	// Verify, if not nil, has the nodes whose segments the caller must read before it sets Journal.Verified and asks again.
+	Verify List `json:"-"`
 }
 
 // A Role is the kind of daemon that a step concerns. The steps for a ZKFC have the role of its NameNode.
@@ -55,7 +55,7 @@ func (a Advice) Lines() []string {
 	printed := remedy.Advice{Question: a.Question}
 	for rest := a.Next; len(rest) > 0; {
 		count := 1
-		for count < len(rest) && rest[count].Command == rest[0].Command {
+		for count < len(rest) && rest[count].Command == rest[0].Command && maps.Equal(rest[count].Set, rest[0].Set) {
 			count++
 		}
 		step := remedy.Step{On: hostsOf(rest[:count]), Command: rest[0].Command, Note: rest[0].Note}
@@ -91,7 +91,7 @@ func hostsOf(steps []Step) string {
 
 // markSharedHosts sets Step.sharesHost.
 func (g guide) markSharedHosts(steps []Step) {
-	daemons := onNodes(slices.Concat(g.From, g.Added), Step{})
+	daemons := onNodes(g.All, Step{})
 	for _, j := range g.facts.Journals {
 		daemons = append(daemons, onNameNodes(j.NameNodes, Step{})...)
 	}

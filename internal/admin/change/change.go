@@ -10,81 +10,92 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/jnserver/peers"
-	"gojn/jnserver/quorum"
 )
+
+// A List is a list of JournalNodes. Its order does not matter.
+type List []peers.Peer
+
+func (l List) has(node peers.Peer) bool { return slices.Contains(l, node) }
+
+// distance returns the number of nodes that are in only one of the lists.
+func (l List) distance(other List) int { return len(without(l, other)) + len(without(other, l)) }
+
+func (l List) equals(other List) bool { return l.distance(other) == 0 }
+
+func (l List) where(match func(peers.Peer) bool) List {
+	return slices.DeleteFunc(slices.Clone(l), func(node peers.Peer) bool { return !match(node) })
+}
 
 // A Change replaces one list of JournalNodes with another.
 type Change struct {
-	From, To []peers.Peer
-	// Staying, Added and Leaving are the nodes in both lists, only in To, and only in From.
-	Staying, Added, Leaving []peers.Peer
-	// Lost are the leaving nodes that the operator has declared permanently lost.
-	Lost []peers.Peer
+	From, To List
+	// Lost are the nodes whose hosts the operator has declared permanently lost.
+	Lost List
+	// All has the nodes of those three lists.
+	All List
 }
 
-// New returns the change between two lists, or an error that says how to split a change that is not covered. A host name may omit
-// its domain if the other list or the site files, given as configured, have the full name.
+// New returns the change between two lists. A host name may omit its domain if the other list or the site files, given as
+// configured, have the full name.
 func New(from, to, lost, configured []peers.Peer) (Change, error) {
 	c := Change{From: spellLike(from, slices.Concat(configured, to))}
 	c.To = spellLike(to, slices.Concat(configured, c.From))
-	c.Lost = spellLike(lost, c.From)
-	c.Added = without(c.To, c.From)
-	c.Leaving = without(c.From, c.To)
-	c.Staying = without(c.To, c.Added)
-	for _, list := range [][]peers.Peer{c.From, c.To} {
+	c.Lost = spellLike(lost, slices.Concat(c.From, c.To, configured))
+	c.All = slices.Concat(c.From, without(c.To, c.From), without(c.Lost, slices.Concat(c.From, c.To)))
+	for _, list := range []List{c.From, c.To} {
 		if len(list) == 0 {
 			return c, errors.New("each list needs at least one node")
 		}
 		for i, node := range list {
-			if slices.Contains(list[:i], node) {
+			if list[:i].has(node) {
 				return c, fmt.Errorf("%s is listed twice", node)
 			}
 		}
 	}
-	if others := without(c.Lost, c.Leaving); len(others) > 0 {
-		return c, fmt.Errorf("only a node that leaves can be declared lost, not %s: move a lost node first, or replace its host", names(others))
+	switch stillListed := c.Lost.where(c.To.has); {
+	case len(stillListed) > 0:
+		return c, fmt.Errorf("only a node that leaves can be declared lost, not %s: take it out of --to, or replace its host", names(stillListed))
+	case len(c.All) == len(c.To) && c.From.equals(c.To):
+		return c, errors.New("both lists have the same nodes")
+	case len(c.From) == 1 && c.changesPort(c.From[0]):
+		return c, errors.New("a single node cannot change its port, because one service runs both: add a node on another host first")
 	}
-	return c, c.checkCovered()
+	return c, nil
 }
 
-func (c Change) checkCovered() error {
-	sizes := [2]int{len(c.From), len(c.To)}
-	isMixed := len(c.Added) > 0 && len(c.Leaving) > 0
-	switch {
-	case len(c.Added) == 0 && len(c.Leaving) == 0:
-		return errors.New("both lists have the same nodes")
-	case isMixed && sizes[0] != sizes[1]:
-		return errors.New("adding and removing nodes at once is not supported: " +
-			"move one node at a time while the list has at least three, and change the number of nodes separately")
-	case isMixed && sizes[0] < 3:
-		return errors.New("moving a node of fewer than three is not supported: add nodes until there are three, " +
-			"then move or remove the old ones")
-	case len(c.Leaving) > 1 && isMixed:
-		return fmt.Errorf("moving %d nodes at once is not supported: move %s to %s first, and finish that change before the next",
-			len(c.Leaving), c.Leaving[0], c.Added[0])
-	case isMixed:
-		return nil
-	}
-	const unsupported = "going from %d to %d nodes is not supported: "
-	switch sizes {
-	case [2]int{1, 3}, [2]int{2, 3}, [2]int{3, 5}, [2]int{5, 3}, [2]int{3, 1}:
-		return nil
-	case [2]int{1, 5}, [2]int{2, 5}, [2]int{5, 1}, [2]int{2, 1}:
-		return fmt.Errorf(unsupported+"go to three nodes first, and finish that change before the next", sizes[0], sizes[1])
-	}
-	return fmt.Errorf(unsupported+"the supported changes are from one or two nodes to three, from three to five, from five to three, "+
-		"from three to one, and moving one node", sizes[0], sizes[1])
+// passesThrough reports whether the change may lead through a list.
+func (c Change) passesThrough(l List) bool {
+	return len(l) > 0 && len(without(l, c.All)) == 0 && len(without(c.From.where(c.To.has), l)) == 0
 }
 
-// nodesToStop returns how many leaving nodes must be stopped before a NameNode may have the new list. From three nodes to one, the
-// active NameNode needs the second leaving node until the failover.
-func (c Change) nodesToStop() int {
-	return min(len(c.Leaving), len(c.From)-quorum.Majority(len(c.From)))
+// changesPort reports whether a node leaves and a new one comes on the same host. One service then runs the old node and the new one.
+func (c Change) changesPort(node peers.Peer) bool {
+	isSuccessor := func(other peers.Peer) bool { return strings.EqualFold(other.Host, node.Host) }
+	sharesHost := len(c.From.where(isSuccessor)) > 1
+	return !c.To.has(node) && !sharesHost && slices.ContainsFunc(without(c.To, c.From), isSuccessor)
 }
 
-// movesOnItsHost reports whether the change only gives a node another port. One service then runs the old node and the new one.
-func (c Change) movesOnItsHost() bool {
-	return len(c.Leaving) == 1 && len(c.Added) == 1 && strings.EqualFold(c.Leaving[0].Host, c.Added[0].Host)
+// next returns the list that follows current. It first removes a node that must go first, and otherwise adds before it removes, so
+// that the cluster keeps a node to spare.
+func (c Change) next(current List, goesFirst func(peers.Peer) bool) List {
+	leaving, missing := without(current, c.To), without(c.To, current)
+	switch first := leaving.where(goesFirst); {
+	case len(first) > 0 && len(current) > 1:
+		return without(current, first[:1])
+	case len(missing) > 0:
+		return append(slices.Clone(current), missing[0])
+	case len(leaving) > 0:
+		return without(current, leaving[len(leaving)-1:])
+	}
+	return current
+}
+
+// uri spells a list in one way, whatever the order of l.
+func (c Change) uri(l List, jid string) string {
+	if l.equals(c.To) {
+		return peers.URI(c.To, jid)
+	}
+	return peers.URI(append(c.All.where(l.has), without(l, c.All)...), jid)
 }
 
 // spellLike replaces each node with the first entry of known that has the same name, perhaps with a domain or in another case.
@@ -101,7 +112,7 @@ func spellLike(nodes, known []peers.Peer) []peers.Peer {
 	return nodes
 }
 
-func without(nodes, others []peers.Peer) []peers.Peer {
+func without(nodes, others []peers.Peer) List {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n peers.Peer) bool { return slices.Contains(others, n) })
 }
 

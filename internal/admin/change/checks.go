@@ -1,54 +1,27 @@
 package change
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/base/shell"
+	"gojn/jnserver/peers"
+	"gojn/jnserver/quorum"
 )
 
 // This file has the stages that look for faults which are no part of a change.
 
-// checkEdits defers to status if edits are in danger, in this journal or in one that shares its nodes.
-func (g guide) checkEdits() Advice {
-	if d := g.diagnosis(); d.EndangersEdits() {
-		return g.deferToStatus(d.Causes[0])
-	}
-	for _, d := range g.facts.Others {
-		if d.EndangersEdits() {
-			return deferTo("journalnode status", "journal "+d.Journal+" shares these nodes: "+d.Causes[0])
-		}
-	}
-	if unlisted := g.facts.Unlisted; len(unlisted) > 0 {
-		return because("the nodes also serve %s, which the site files do not list", strings.Join(unlisted, " and ")).
-			ask("Is that journal in use? If so, add its nameservice to the site files of this host. If not, run 'journalnode retire' for it.")
-	}
-	return Advice{}
-}
-
-// deferToStatus leaves a fault to status, which must judge the journal by the list that is in use.
-func (g guide) deferToStatus(reason string) Advice {
-	command := "journalnode status"
-	if list := g.listInUse(); list != g.Files {
-		for _, key := range g.Keys {
-			command += " -D " + shell.Quote(key+"="+g.uriOf(list))
-		}
-	}
-	return deferTo(command, reason)
-}
-
-func deferTo(command, reason string) Advice {
-	return because("%s", reason).ask("Has a failover or a restart just happened? If so, run this command again. "+
-		"Otherwise first resolve this fault with %s, but leave stopped what the change has stopped.", shell.Cite(command))
-}
-
-// checkNameNodes makes sure that each NameNode is known to be down, or to run with one of the two lists.
+// checkNameNodes makes sure that each NameNode is known to be down, or to run with a known list.
 func (g guide) checkNameNodes() Advice {
-	if len(g.NameNodes)-len(g.nameNodesIn(admin.NameNodeObserver)) < 2 {
-		return because("the change needs a failover, but the site files name no standby NameNode for this journal").
-			ask("Does this host have the NameNodes' site files? Specify them with --config, or add a standby first.")
+	if len(g.NameNodes)+len(g.LostNameNodes) == 0 || slices.ContainsFunc(g.NameNodes, func(n NameNode) bool { return n.ID == "" }) {
+		return because("the site files name no HA NameNodes for this journal").
+			ask("Does this host have the NameNodes' site files? Specify them with --config.")
 	}
 	if active := g.nameNodesIn(admin.NameNodeActive); len(active) > 1 {
 		return g.deferToStatus("NameNodes " + nameNodeNames(active) + " are active at once")
@@ -58,41 +31,163 @@ func (g guide) checkNameNodes() Advice {
 		case n.State == admin.NameNodeDown:
 		case n.State == admin.NameNodeStarting:
 			return because("NameNode %s is loading its namespace", n.Name())
-		case !n.HasReported() || n.List == UnknownList:
+		case n.Unreachable:
+			return because("NameNode %s does not respond: %s", n.Name(), n.Error).
+				ask("Is its host lost for good? If so, take that host's JournalNode out of --to, and name it in --lost. If it has none, "+
+					"remove the NameNode from dfs.ha.namenodes.%s. Otherwise make the NameNode reachable from here.", n.Nameservice)
+		case n.List == nil:
 			return because("the state and the list of NameNode %s are not known: %s", n.Name(), n.Error).
-				ask("Is it busy? If so, run this command again. Otherwise run it as a user and on a host that may read %s/jmx and /conf. "+
-					"If the NameNode is gone for good, remove it from dfs.ha.namenodes.%s.", n.URL, n.Nameservice)
-		case n.List == OtherList:
-			return because("NameNode %s runs with neither the old nor the new list", n.Name()).
+				ask("Is it busy? If so, run this command again. Otherwise run it as a user and on a host that may read %s/jmx and /conf.", n.URL)
+		case len(without(n.List, g.All)) > 0:
+			return because("NameNode %s runs with %s, which is in neither --from nor --to", n.Name(), names(without(n.List, g.All))).
 				ask("Are --from and --to right? If an earlier change is unfinished, finish that one first. %s/conf shows the list.", n.URL)
 		}
 	}
-	if g.Upgrading && !g.allHave(NewList) {
+	if g.Upgrading && !g.allRun(g.To) {
 		return because("an HDFS upgrade is not finalized, and a rollback needs the nodes that it began with").
 			ask("Is the upgrade to be kept? Finalize it or roll it back, then run this command again.")
 	}
 	return Advice{}
 }
 
-// checkNodes makes sure that the staying nodes can be examined, and that each leaving node is known to run or to be stopped.
-func (g guide) checkNodes() Advice {
-	for _, peer := range g.Staying {
-		switch n := g.node(peer); {
-		case n.Error != "" && !n.TwoInProgress, !n.Formatted:
-			return g.deferToStatus(n.Address + " stays, but " + n.Problems[0])
-		case !n.Listed && !n.TwoInProgress && len(g.Leaving) > 0:
-			return because("%s: %v", peer, admin.ErrNotListed).
-				ask("Can you run this command as root on a JournalNode's host? With Hadoop 2.x, first switch that node to gojn.")
+// checkLists makes sure that the known lists form one link, and that a NameNode with either of them finds the last edits.
+func (g guide) checkLists() Advice {
+	lists := g.knownLists()
+	var reason string
+	switch far := slices.IndexFunc(lists, func(l List) bool { return l.distance(g.LastActive) > 1 || g.lacksEdits(l) }); {
+	case far >= 0:
+		reason = fmt.Sprintf("a NameNode with the list %s may miss edits, because the last one that was active had %s",
+			g.uri(lists[far], g.ID), g.uri(g.LastActive, g.ID))
+	case len(lists) > 2 || g.current.distance(g.next) > 1:
+		var uris []string
+		for _, list := range lists {
+			uris = append(uris, g.uri(list, g.ID))
+		}
+		reason = fmt.Sprintf("the lists %s differ by more than one node", english.WordSeries(uris, "and"))
+	default:
+		return Advice{}
+	}
+	unknown := slices.Concat(lists...).where(func(node peers.Peer) bool {
+		return !g.From.has(node) && !g.Lost.has(node) && (g.isSilent(node) || (g.Nodes[node].Formatted && !g.Nodes[node].Votes))
+	})
+	if !g.hasActive() && len(unknown) > 0 {
+		return because("no NameNode is active, and it is not known whether the last one has written to %s", unknown[0]).
+			ask("Has a NameNode ever been active with that node in its list? If so, bring the node back. If not, %s", g.wayBack(g.LastActive))
+	}
+	return because("%s", reason).ask("Were the site files changed too early? Start no NameNode with them; %s", g.wayBack(g.LastActive))
+}
+
+// lacksEdits reports whether no NameNode is active, and a majority of a list lacks edits that another node has and that may be committed.
+// The epochs do not show that if a new node's directory is a copy of a member's.
+func (g guide) lacksEdits(list List) bool {
+	return !g.hasActive() && slices.ContainsFunc(without(g.All, list), func(other peers.Peer) bool {
+		needed := g.Nodes[other].Committed
+		if g.LastActive.has(other) {
+			needed = g.Nodes[other].Last
+		}
+		lacking := g.voters(list).where(func(node peers.Peer) bool { return !g.Nodes[node].EndUnknown() && g.Nodes[node].Last < needed })
+		return !g.Nodes[other].HasOtherNamespace(g.namespace()) && len(lacking) >= quorum.Majority(len(list))
+	})
+}
+
+// namespace returns the namespace of the nodes in the list that was active last.
+func (g guide) namespace() admin.Namespace {
+	for _, node := range g.voters(g.LastActive) {
+		return g.Nodes[node].Namespace
+	}
+	return admin.Namespace{}
+}
+
+func (g guide) wayBack(list List) string {
+	return fmt.Sprintf("the way back is to set %s to %s on all hosts, to restart each NameNode that runs with another list, "+
+		"and to run this command again.", strings.Join(g.Keys, " and "), g.uri(list, g.ID))
+}
+
+// checkEdits defers to status if edits are in danger, in this journal or in one that shares its nodes.
+func (g guide) checkEdits() Advice {
+	if g.Diagnosis.EndangersEdits() {
+		return g.deferToStatus(g.Diagnosis.Causes[0])
+	}
+	for _, d := range g.facts.Others {
+		if d.EndangersEdits() {
+			return deferTo("journalnode status", "journal "+d.Journal+" shares these nodes: "+d.Causes[0])
 		}
 	}
-	for _, peer := range without(g.Leaving, g.stopped()) {
-		if n := g.node(peer); !n.Reachable {
-			return because("%s does not respond, so it may still serve a NameNode: %s", peer, n.Error).
-				ask("Is its machine lost, and sure not to start that node again? If so, add '--lost %s' to this command. "+
-					"Otherwise make the node reachable from here.", peer)
+	if unlisted := g.facts.Unlisted; len(unlisted) > 0 {
+		return because("the nodes also serve %s, which the site files do not list", strings.Join(unlisted, " and ")).
+			ask("Is that journal in use? If so, add its nameservice to the site files of this host. If not, run 'journalnode retire' for it. " +
+				"If you have done so, restart the nodes with site files that do not name it, because the mark applies only then.")
+	}
+	return Advice{}
+}
+
+// checkNames makes sure that the name of each node in a NameNode's list resolves.
+func (g guide) checkNames() Advice {
+	for _, n := range g.Diagnosis.Select(func(n diagnose.Node) bool { return n.NoSuchHost }) {
+		return askAboutName(n.Peer)
+	}
+	for _, node := range slices.Concat(g.knownLists()...) {
+		if g.Nodes[node].NoSuchHost {
+			return askAboutName(node)
 		}
 	}
 	return Advice{}
+}
+
+func askAboutName(node peers.Peer) Advice {
+	return because("the name %s does not resolve, so a NameNode that lists it can neither start nor change its state", node.Host).
+		ask("Can you put the name back into DNS or /etc/hosts until the change is finished? If the host is lost, any unused address will do.")
+}
+
+// checkOtherJournals refuses to give up a node that another journal needs.
+func (g guide) checkOtherJournals() Advice {
+	for _, node := range without(g.From, slices.Concat(g.To, g.Lost)) {
+		for _, d := range g.facts.Others {
+			if d.Count(g.isNode(node)) > 0 {
+				return because("%s cannot leave, because journal %s has it in another list", node, d.Journal).
+					ask("Can that journal do without the node? Change its list first, then run this command again.")
+			}
+		}
+	}
+	return Advice{}
+}
+
+func (g guide) isNode(node peers.Peer) func(diagnose.Node) bool {
+	return func(n diagnose.Node) bool { return n.Peer == node || g.facts.Aliases[n.Address] == node }
+}
+
+// checkLostNameNodes leads to the procedure for a lost master host while HDFS has no standby, or cannot fail over from that host.
+func (g guide) checkLostNameNodes() Advice {
+	if len(g.LostNameNodes) == 0 {
+		return Advice{}
+	}
+	advice := because("NameNode %s is lost with its host", admin.Names(g.LostNameNodes))
+	switch standbysAndActive := len(g.NameNodes) - len(g.nameNodesIn(admin.NameNodeObserver)); {
+	case standbysAndActive < 2:
+		advice = advice.ask("Which host is to run a standby in its place? Make sure that a NameNode is active, and build that standby " +
+			"before the list changes. Then run this command again.")
+	case !g.hasActive() && g.NameNodes[0].AutomaticFailover && len(g.nameNodesIn(admin.NameNodeDown)) == 0:
+		advice = advice.ask("Has a failover just begun? If so, run this command again. Otherwise the ZKFCs probably cannot fence that host.")
+	default:
+		return Advice{}
+	}
+	advice.Question.Section = remedy.LostMaster
+	return advice
+}
+
+// deferToStatus leaves a fault to status, which must judge the journal by the list that was active last.
+func (g guide) deferToStatus(reason string) Advice {
+	command := "journalnode status"
+	if !g.LastActive.equals(g.facts.Files) {
+		command += defines(g.keysFor(g.LastActive))
+	}
+	return deferTo(command, reason)
+}
+
+func deferTo(command, reason string) Advice {
+	return because("%s", reason).ask("Has a failover or a restart just happened? If so, run this command again. "+
+		"Otherwise first resolve this fault with %s. If a node's host is lost for good, take the node out of --to, and name it in --lost.",
+		shell.Cite(command))
 }
 
 // expectedCauses are the findings that a change brings about, or that a later stage resolves.
@@ -101,10 +196,11 @@ var expectedCauses = []diagnose.Cause{diagnose.UndependableNodes, diagnose.Degra
 
 // checkFindings defers to status for all other findings.
 func (g guide) checkFindings() Advice {
-	d := g.diagnosis()
+	d := g.Diagnosis
 	for _, f := range d.Findings {
 		switch {
 		case slices.Contains(expectedCauses, f.Cause):
+		case f.Cause == diagnose.UnknownWriter && len(g.LostNameNodes) > 0: // The diagnosis does not know those NameNodes.
 		case f.Text == "":
 			return g.deferToStatus(f.Nodes[0].Address + " " + f.Nodes[0].Problems[0])
 		default:

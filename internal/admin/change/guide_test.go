@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,11 +28,12 @@ func nodes(text string) (list []peers.Peer) {
 	return list
 }
 
-// factsOf interprets a scenario whose nodes are those of both lists. It has these options, of which from and to are required:
+// factsOf interprets a scenario whose nodes are those of the change. It has these options, of which from and to are required:
 //
 //	from=123 to=124 lost=3   the arguments
-//	files=new                the list in the site files; by default the old one
-//	nn2=new jn1=none         a daemon's list; by default a new node has the new one, and all others the old one
+//	files=1234               the list in the site files; by default that of from
+//	nn2=1234 jn1=none        a daemon's list; by default that of the site files
+//	gone=nn2                 a NameNode on a lost host
 //	other=ns2 unlisted=ns3   a journal with another list, or without one
 //	upgrading unverified corrupt
 //
@@ -49,10 +51,11 @@ func factsOf(t *testing.T, s admintest.Scenario) (Change, Facts) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts := Facts{Unlisted: strings.Fields(options["unlisted"])}
+	files := cmp.Or(options["files"], options["from"])
+	facts := Facts{Files: nodes(files), Unlisted: strings.Fields(options["unlisted"])}
 	for _, snapshot := range s.Journals {
 		id := snapshot.Now.Journal.ID
-		if slices.Contains(c.To, secondPort) { // It is the scenario's fourth node.
+		if c.To.has(secondPort) { // It is the scenario's fourth node.
 			for _, n := range []*admin.Node{&snapshot.First.Nodes[3], &snapshot.Now.Nodes[3]} {
 				n.Peer, n.Address = secondPort, secondPort.String()
 			}
@@ -61,34 +64,35 @@ func factsOf(t *testing.T, s admintest.Scenario) (Change, Facts) {
 			facts.Others = append(facts.Others, diagnose.Journal(snapshot))
 			continue
 		}
-		listOf := func(name string, byDefault List) List {
-			for _, key := range []string{id + "." + name, name} {
-				if value, found := options[key]; found {
-					return List(value)
-				}
-			}
-			return byDefault
-		}
-		j := Journal{ID: id, Files: listOf("files", OldList), Keys: []string{"KEY." + id}, NodeLists: map[peers.Peer]List{},
-			Old: diagnoseOn(snapshot, c.From), New: diagnoseOn(snapshot, c.To),
-			Upgrading: options["upgrading"] != "", Verified: options["unverified"] == ""}
-		j.URI = guide{Change: c, Journal: j}.uriOf(j.Files)
+		listOf := func(name string) string { return cmp.Or(options[id+"."+name], options[name], files) }
+		j := Journal{ID: id, URI: c.uri(facts.Files, id), Keys: []string{"KEY." + id}, Nodes: map[peers.Peer]admin.Node{},
+			NodeLists: map[peers.Peer]List{}, Upgrading: options["upgrading"] != "", Verified: options["unverified"] == ""}
 		if options["corrupt"] != "" {
 			j.Corruption = "a segment is corrupt"
 		}
-		for _, node := range c.From {
-			j.NodeLists[node] = listOf(node.Host, OldList)
+		for _, n := range snapshot.Now.Nodes {
+			if !c.Lost.has(n.Peer) {
+				j.Nodes[n.Peer] = n
+			}
+			if list := listOf(n.Peer.Host); n.Reachable && list != "unknown" {
+				j.NodeLists[n.Peer] = nodes(strings.TrimPrefix(list, "none"))
+			}
 		}
-		for _, node := range c.Added {
-			j.NodeLists[node] = listOf(node.Host, NewList)
-		}
+		snapshot.NameNodes = slices.DeleteFunc(snapshot.NameNodes, func(n admin.NameNode) bool {
+			if n.ID == options["gone"] {
+				j.LostNameNodes = append(j.LostNameNodes, n)
+			}
+			return n.ID == options["gone"]
+		})
 		for _, n := range snapshot.NameNodes {
 			n.AutomaticFailover = n.ZKFC != ""
 			j.NameNodes = append(j.NameNodes, NameNode{NameNode: n})
 			if n.HasReported() {
-				j.NameNodes[len(j.NameNodes)-1].List = listOf(n.ID, OldList)
+				j.NameNodes[len(j.NameNodes)-1].List = nodes(listOf(n.ID))
 			}
 		}
+		j.LastActive = c.lastActiveList(j, facts.Files)
+		j.Diagnosis = diagnoseOn(snapshot, j.LastActive)
 		facts.Journals = append(facts.Journals, j)
 	}
 	return c, facts
@@ -103,12 +107,12 @@ func diagnoseOn(s admin.Snapshot, list []peers.Peer) diagnose.Diagnosis {
 
 // TestAdvise: each state of a change leads to the step, the wait or the question that its scenario shows.
 func TestAdvise(t *testing.T) {
-	for _, file := range []string{"add", "remove", "questions", "federation"} {
+	for _, file := range []string{"gate", "link", "questions", "federation"} {
 		t.Run(file, func(t *testing.T) {
 			admintest.Compare(t, "testdata/"+file+".txtar", func(s admintest.Scenario) []string {
 				advice := Advise(factsOf(t, s))
-				if advice.NeedsVerification {
-					return []string{"verify"}
+				if advice.Verify != nil {
+					return []string{"verify " + names(advice.Verify)}
 				}
 				return append([]string{strings.TrimPrefix(advice.Journal+": "+advice.Reason, ": ")}, advice.Lines()...)
 			})
@@ -116,25 +120,35 @@ func TestAdvise(t *testing.T) {
 	}
 }
 
-// TestNew: a change that is not covered is refused by name, with the way to split it.
+// TestNew: a change between lists of any sizes is accepted, and a mistake is refused by name.
 func TestNew(t *testing.T) {
 	for _, c := range []struct{ from, to, lost, want string }{
-		{from: "1", to: "123"}, {from: "12", to: "123"}, {from: "123", to: "12345"}, {from: "12345", to: "135"}, {from: "123", to: "2"},
-		{from: "123", to: "421", lost: "3"}, {from: "12345", to: "12346"},
+		{from: "1", to: "2"}, {from: "1234", to: "1234567"}, {from: "123", to: "421", lost: "3"}, {from: "123", to: "123", lost: "4"},
 		{from: "123", to: "321", want: "the same nodes"},
 		{from: "123", to: "", want: "at least one node"},
 		{from: "123", to: "1244", want: "jn4:8485 is listed twice"},
 		{from: "123", to: "124", lost: "2", want: "only a node that leaves"},
-		{from: "123", to: "145", want: "move jn2:8485 to jn4:8485 first"},
-		{from: "123", to: "12456", want: "adding and removing nodes at once"},
-		{from: "1", to: "2", want: "add nodes until there are three"},
-		{from: "1", to: "12345", want: "from 1 to 5 nodes is not supported: go to three nodes first"},
-		{from: "12345", to: "1", want: "go to three nodes first"},
-		{from: "123", to: "1234", want: "from 3 to 4 nodes is not supported: the supported changes are"},
+		{from: "3", to: "p", want: "a single node cannot change its port"},
 	} {
 		_, err := New(nodes(c.from), nodes(c.to), nodes(c.lost), nil)
 		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("from %s to %s: %v, want %q", c.from, c.to, err, c.want)
+		}
+	}
+}
+
+// TestLists: each list differs from the last by one node. A node that is lost or changes its port leaves first; otherwise nodes are added first.
+func TestLists(t *testing.T) {
+	for _, want := range []string{"123 1234 124", "123 12 124 lost=3", "123 12 12p", "1 12 123", "123 1234 12345", "12345 1234 123 12 1",
+		"123 1234 12345 1245 145", "1 12 2", "12345 1235 123 lost=45"} {
+		lists, lost, _ := strings.Cut(want, " lost=")
+		all := strings.Fields(lists)
+		c, err := New(nodes(all[0]), nodes(all[len(all)-1]), nodes(lost), nil)
+		for i, list := range all {
+			next := c.next(nodes(list), guide{Change: c}.goesFirst)
+			if err != nil || !next.equals(nodes(all[min(i+1, len(all)-1)])) || !c.passesThrough(next) {
+				t.Errorf("%s: %s is followed by %s, %v", want, list, names(next), err)
+			}
 		}
 	}
 }
@@ -146,7 +160,7 @@ func TestNew_ShortNames(t *testing.T) {
 	if got, want := peers.URI(c.To, "ns1"), "qjournal://jn1.example.com:8485;JN2:8485;jn4:8485/ns1"; err != nil || got != want {
 		t.Errorf("%s, %v, want %s", got, err, want)
 	}
-	if !slices.Equal(c.Lost, configured[2:]) {
+	if !c.Lost.equals(configured[2:]) {
 		t.Errorf("lost: %v", c.Lost)
 	}
 }

@@ -14,102 +14,72 @@ import (
 	"gojn/jnserver/quorum"
 )
 
-// This file has the stages for the NameNodes and their ZKFCs.
+// This file has the stages for the NameNodes.
 
-// safeModeRollPeriod is the least time between the rolls that help a standby out of safe mode.
-const safeModeRollPeriod = 10 * time.Second
-
-// restoreOldCluster brings back the NameNodes if they have failed before any of them could have the new list.
-func (g guide) restoreOldCluster() Advice {
-	if g.hasBegun() {
-		return Advice{}
-	}
-	return firstOf(g.activate(), g.startNameNodes())
-}
-
-// stopZKFCsIfBegun is stopZKFCs for a change that can already do harm, perhaps because the site files were changed too early.
-func (g guide) stopZKFCsIfBegun() Advice {
-	if !g.hasBegun() {
-		return Advice{}
-	}
-	return g.stopZKFCs()
-}
-
-// stopZKFCs prevents a failover from the new list to the old one. While the active NameNode has the old list, it prevents any failover,
-// because any other NameNode may restart with the new list.
-func (g guide) stopZKFCs() Advice {
-	if g.majoritiesMeet() || g.allHave(NewList) {
-		return Advice{}
-	}
-	if g.active().List == OldList {
-		return g.stopZKFCsOf(g.nameNodesThat(func(n NameNode) bool { return n.State != admin.NameNodeActive }))
-	}
-	return g.stopZKFCsOf(g.nameNodesThat(func(n NameNode) bool { return n.List != NewList }))
-}
-
-func (g guide) stopZKFCsOf(nameNodes []NameNode) Advice {
-	running := slices.DeleteFunc(slices.Clone(nameNodes), func(n NameNode) bool { return n.ZKFC != admin.ZKFCRunning })
-	if len(running) > 0 {
-		return because("a ZKFC could activate a NameNode with the old list after one with the new list has written, which loses edits").
-			then(onNameNodes(running, Step{Command: "systemctl stop " + remedy.ZKFCUnit})...)
-	}
-	for _, n := range nameNodes {
-		if n.ZKFC == admin.ZKFCHidden {
-			return because("the ZKFC of %s must be stopped, but %s cannot be reached", n.Name(), n.ZKFCAddress).
-				ask("Does a firewall hide that port? Open it for this host, or run this command on a NameNode's host.")
-		}
-	}
-	return Advice{}
-}
+// rollPause is the least time between two rolls that are to make a daemon catch up.
+const rollPause = 10 * time.Second
 
 func isObserver(n NameNode) bool { return n.State == admin.NameNodeObserver }
 
-// startZKFCs starts the ZKFCs again once any failover is safe. An observer need not have a ZKFC, so its step depends on systemd, and only
-// accompanies the others. When nodes are added there always is another, because the old active NameNode's ZKFC has stopped.
-func (g guide) startZKFCs() Advice {
-	stopped := g.nameNodesThat(func(n NameNode) bool { return n.ZKFC == admin.ZKFCStopped && !isObserver(n) })
-	failoverIsSafe := g.majoritiesMeet() || g.allHave(NewList)
-	if len(stopped) == 0 || !failoverIsSafe {
+func (g guide) startNameNodes() Advice {
+	down := g.nameNodesIn(admin.NameNodeDown)
+	switch {
+	case len(down) == 0:
+		return Advice{}
+	case g.Diagnosis.ReplacedUpTo() > 0 && !g.hasActive(): // The fsimage may belong to the journal that was replaced.
+		return g.deferToStatus("no NameNode is active, and a format has replaced edits")
+	}
+	return firstOf(g.checkElectable(g.facts.Files),
+		because("%s %s not running", nameNodeNames(down), english.PluralWord(len(down), "is", "are")).
+			then(g.ifFilesMatch("systemctl start "+remedy.NameNodeUnit, down...)...))
+}
+
+// checkElectable returns empty advice if enough nodes of a list can take part in a failover.
+func (g guide) checkElectable(list List) Advice {
+	if g.canElect(list) {
 		return Advice{}
 	}
-	const start = "systemctl start " + remedy.ZKFCUnit
-	const startIfEnabled = "if systemctl is-enabled --quiet " + remedy.ZKFCUnit + "; then " + start + "; fi"
-	return because("automatic failover is safe again").
-		then(onNameNodes(g.observersWithoutZKFC(), Step{Command: startIfEnabled})...).then(onNameNodes(stopped, Step{Command: start})...)
-}
-
-func (g guide) observersWithoutZKFC() []NameNode {
-	return g.nameNodesThat(func(n NameNode) bool { return n.ZKFC == admin.ZKFCStopped && isObserver(n) })
-}
-
-// candidates returns the standbys with the given list that can take over, those in safe mode last.
-func (g guide) candidates(list List) []NameNode {
-	d := g.diagnosis()
-	var ready, inSafeMode []NameNode
-	for _, n := range g.nameNodesIn(admin.NameNodeStandby) {
-		isStuck := slices.ContainsFunc(d.StuckStandbys(), func(stuck admin.NameNode) bool { return stuck.Address == n.Address })
-		switch {
-		case n.List != list, isStuck, !d.HasAllEditsAfter(n.LastTxID):
-		case n.SafeMode:
-			inSafeMode = append(inSafeMode, n)
-		default:
-			ready = append(ready, n)
-		}
+	reason := fmt.Sprintf("no NameNode can become active with the list %s: it needs %d nodes, and cannot use %s",
+		g.uriOf(list), quorum.Majority(len(list)), names(without(list, g.voters(list))))
+	if list.equals(g.LastActive) || !g.canElect(g.LastActive) {
+		return g.deferToStatus(reason)
 	}
-	return append(ready, inSafeMode...)
+	return because("%s", reason).ask("Is a node only restarting? If so, run this command again. Otherwise %s", g.wayBack(g.LastActive))
 }
 
-// activate makes a NameNode active if none is. That NameNode must run with the list of the site files.
+func (g guide) checkNextList() Advice { return g.checkElectable(g.next) }
+
+// candidates returns the standbys that can take over. Those with the list of the site files come first, and those in safe mode last.
+func (g guide) candidates() []NameNode {
+	d := g.Diagnosis
+	all := g.nameNodesThat(func(n NameNode) bool {
+		isStuck := slices.ContainsFunc(d.StuckStandbys(), func(stuck admin.NameNode) bool { return stuck.Address == n.Address })
+		return n.State == admin.NameNodeStandby && !isStuck && d.HasAllEditsAfter(n.LastTxID) && g.canElect(n.List)
+	})
+	rank := func(n NameNode) int {
+		if n.SafeMode {
+			return 2 + n.List.distance(g.facts.Files)
+		}
+		return n.List.distance(g.facts.Files)
+	}
+	slices.SortStableFunc(all, func(a, b NameNode) int { return rank(a) - rank(b) })
+	return all
+}
+
+// activate makes a NameNode active if none is.
 func (g guide) activate() Advice {
 	if g.hasActive() {
 		return Advice{}
 	}
-	candidates := g.candidates(g.Files)
-	if len(candidates) == 0 {
-		return firstOf(g.startNameNodes(), g.restartStandbys(), g.deferToStatus("no NameNode is active, and no standby can take over"))
+	candidates := g.candidates()
+	switch {
+	case g.Diagnosis.ReplacedUpTo() > g.Diagnosis.LastTxID():
+		return g.deferToStatus("no NameNode is active, and a format has replaced edits")
+	case len(candidates) == 0:
+		return firstOf(g.checkElectable(g.facts.Files), g.restartStandbys(), g.deferToStatus("no NameNode is active, and no standby can take over"))
 	}
 	for _, n := range candidates {
-		if n.ZKFC == admin.ZKFCRunning {
+		if n.AutomaticFailover && n.ZKFC != admin.ZKFCStopped {
 			return because("no NameNode is active, and the ZKFC of %s is to activate it. If that takes long, read that ZKFC's log", n.Name())
 		}
 	}
@@ -118,65 +88,18 @@ func (g guide) activate() Advice {
 	if n.AutomaticFailover {
 		step.Command = "systemctl start " + remedy.ZKFCUnit
 	}
-	var stopOthers Advice
-	if !g.majoritiesMeet() { // A NameNode that is down may come back with either list.
-		stopOthers = g.stopZKFCsOf(g.nameNodesThat(func(other NameNode) bool { return other.List != g.Files }))
-	}
-	return firstOf(stopOthers, g.checkTakeover(), because("no NameNode is active, and %s can take over", n.Name()).then(n.run(step)))
+	return because("no NameNode is active, and %s can take over", n.Name()).then(n.run(step))
 }
 
-// checkTakeover returns empty advice if a NameNode with the list of the site files can become active, and finds all edits then.
-func (g guide) checkTakeover() Advice {
-	if d := g.diagnosisBy(g.Files); d.Dependable() < d.Majority {
-		return g.deferToStatus(fmt.Sprintf("no NameNode can become active: it could use only %d nodes, and needs %d", d.Dependable(), d.Majority))
-	}
-	if g.diagnosis().ReplacedUpTo() > g.diagnosis().LastTxID() {
-		return g.deferToStatus("no NameNode is active, and a format has replaced edits")
-	}
-	if g.Files == OldList || len(g.Added) > 0 {
-		return Advice{}
-	}
-	stillRunning := len(g.From) - len(g.stopped())
-	if len(g.nodesThat(g.Staying, g.hasLastEdits)) < quorum.Majority(len(g.To)) || stillRunning < quorum.Majority(len(g.From)) {
-		return because("no NameNode is active, and the nodes that stay are not known to have the last edits").
-			ask("Were the site files changed only after this command had said so? If so, all acknowledged edits are on those nodes: " +
-				"make a NameNode active as 'journalnode status' says. If not, write the old list again, restart the NameNodes with it, and " +
-				"start the old nodes.")
-	}
-	return Advice{}
-}
-
-func (g guide) startNameNodes() Advice {
-	down := g.nameNodesIn(admin.NameNodeDown)
-	switch {
-	case len(down) == 0:
-		return Advice{}
-	case g.diagnosis().ReplacedUpTo() > 0 && !g.hasActive(): // The fsimage may belong to the journal that was replaced.
-		return g.deferToStatus("no NameNode is active, and a format has replaced edits")
-	}
-	return because("%s %s not running", nameNodeNames(down), english.PluralWord(len(down), "is", "are")).
-		then(onNameNodes(down, g.ifFilesMatch("systemctl start "+remedy.NameNodeUnit))...)
-}
-
-// ifFilesMatch returns a step that runs the command only if the site files of the NameNode's host have the same list as this host's.
-func (g guide) ifFilesMatch(command string) Step {
-	test := fmt.Sprintf(`test "$(hdfs getconf -confKey %s)" = %s`, shell.Quote(g.Keys[0]), shell.Quote(g.URI))
-	return Step{Command: chain(test, command), Note: "if the test fails, write that value into the site files of that host"}
-}
-
-// restartStandbys restarts one standby or observer that has the old list.
+// restartStandbys restarts one standby or observer that has another list than the site files.
 func (g guide) restartStandbys() Advice {
-	outdated := g.nameNodesThat(func(n NameNode) bool { return n.List == OldList && n.State != admin.NameNodeActive })
-	if len(outdated) == 0 || g.Files == OldList {
+	outdated := g.nameNodesThat(func(n NameNode) bool { return !n.List.equals(g.facts.Files) && n.State != admin.NameNodeActive })
+	if len(outdated) == 0 {
 		return Advice{}
 	}
 	n := outdated[max(slices.IndexFunc(outdated, func(n NameNode) bool { return !isObserver(n) }), 0)]
-	if !g.diagnosis().HasAllEditsAfter(n.CheckpointTxID) {
-		return g.deferToStatus(fmt.Sprintf("NameNode %s needs a restart, but the journal lacks edits after its fsimage", n.Name()))
-	}
-	advice := because("NameNode %s reads the new list only when it starts", n.Name()).
-		then(n.run(g.ifFilesMatch("systemctl restart " + remedy.NameNodeUnit)))
-	if !isObserver(n) {
+	advice := g.restartNameNode(n, because("NameNode %s reads the list only when it starts", n.Name()))
+	if !isObserver(n) || advice.Question != nil {
 		return advice
 	}
 	command := haadmin(n) + " -transitionToObserver " + shell.Quote(n.ID)
@@ -186,60 +109,70 @@ func (g guide) restartStandbys() Advice {
 	return advice.then(n.run(Step{Command: command, Repeat: true, Note: "repeat this until the NameNode has started and left safe mode"}))
 }
 
-// awaitSafeMode waits for the NameNodes with the new list. A standby stays in safe mode until it has read the edits that deleted blocks,
+// restartNameNode is the only constructor of steps that restart a NameNode.
+func (g guide) restartNameNode(n NameNode, advice Advice) Advice {
+	if !g.Diagnosis.HasAllEditsAfter(n.CheckpointTxID) {
+		return g.deferToStatus(fmt.Sprintf("NameNode %s needs a restart, but the journal lacks edits after its fsimage", n.Name()))
+	}
+	return advice.then(g.ifFilesMatch("systemctl restart "+remedy.NameNodeUnit, n)...)
+}
+
+// awaitSafeMode waits for the NameNodes that have restarted. A standby stays in safe mode until it has read the edits that deleted blocks,
 // so it may need a roll.
 func (g guide) awaitSafeMode() Advice {
-	waiting := g.nameNodesThat(func(n NameNode) bool { return n.SafeMode && n.List == NewList })
+	waiting := g.nameNodesThat(func(n NameNode) bool { return n.SafeMode && n.List.equals(g.facts.Files) })
 	if len(waiting) == 0 {
 		return Advice{}
 	}
 	n, active := waiting[0], g.active()
-	advice := because("NameNode %s is in safe mode", n.Name())
-	isRecent := func(node diagnose.Node) bool {
-		return node.Health != nil && node.Health.Writing && node.Since(node.Health.WritingSince) < safeModeRollPeriod
+	if active.SafeMode {
+		return askAboutSafeMode(active)
 	}
-	needsOpenSegment := n.LastTxID >= active.Segment-1 && active.LastTxID > active.Segment
-	if needsOpenSegment && !active.SafeMode && g.diagnosis().Count(isRecent) == 0 {
+	advice := because("NameNode %s is in safe mode", n.Name())
+	if needsOpenSegment := n.LastTxID >= active.Segment-1 && active.LastTxID > active.Segment; needsOpenSegment && !g.hasJustRolled() {
 		return g.roll(advice)
 	}
 	return advice
 }
 
-// handOver replaces an active NameNode that has the old list. All other NameNodes run with the new list by now.
+func (g guide) hasJustRolled() bool {
+	return g.Diagnosis.Count(func(n diagnose.Node) bool {
+		return n.Health != nil && n.Health.Writing && n.Since(n.Health.WritingSince) < rollPause
+	}) > 0
+}
+
+// handOver replaces an active NameNode that has the current list. All other NameNodes run with the next list by now.
 func (g guide) handOver() Advice {
 	active := g.active()
-	if active.List != OldList {
+	if active.List.equals(g.next) {
 		return Advice{}
 	}
-	candidates := g.candidates(NewList)
+	candidates := g.candidates()
+	// ZKFailoverController.doGracefulFailover fails unless it reaches the ZKFC of each NameNode.
+	lacksZKFC := func(n NameNode) bool {
+		return n.AutomaticFailover && (n.ZKFC != admin.ZKFCRunning || len(g.LostNameNodes) > 0)
+	}
 	switch {
-	case len(candidates) == 0:
-		return g.deferToStatus("no standby is known to be able to take over")
 	case active.SafeMode:
 		return askAboutSafeMode(active)
+	case len(candidates) == 0 && len(g.nameNodesIn(admin.NameNodeStandby)) > 0:
+		return g.deferToStatus("no standby is known to be able to take over")
+	case len(candidates) == 0 || slices.ContainsFunc(g.NameNodes, lacksZKFC):
+		return g.restartNameNode(active, because("the active NameNode %s must restart, because no graceful failover is possible. "+
+			"Clients wait until a NameNode is active again", active.Name()))
 	}
-	next := candidates[0]
-	ready := g.bringIntoQuorum(g.nodesInUse())
-	if g.majoritiesMeet() {
-		failover := Step{Command: fmt.Sprintf("%s -failover %s %s", haadmin(active), shell.Quote(active.ID), shell.Quote(next.ID))}
-		if len(g.observersWithoutZKFC()) > 0 { // ZKFailoverController.doGracefulFailover fails unless it reaches the ZKFC of each NameNode.
-			failover = g.ifFilesMatch("systemctl restart " + remedy.NameNodeUnit)
-		}
-		return firstOf(ready, because("NameNode %s has the new list, and can take over", next.Name()).then(active.run(failover)))
+	from, to := shell.Quote(active.ID), shell.Quote(candidates[0].ID)
+	command := fmt.Sprintf("%s -failover %s %s", haadmin(active), from, to)
+	if !active.AutomaticFailover { // -failover would need a fencer.
+		command = chain(haadmin(active)+" -transitionToStandby "+from, haadmin(active)+" -transitionToActive --forceactive "+to)
 	}
-	stop := "systemctl stop " + remedy.NameNodeUnit
-	if active.AutomaticFailover {
-		stop = chain(stop, "systemctl stop "+remedy.ZKFCUnit)
-	}
-	return firstOf(ready, g.awaitUnreadSegments(next),
-		because("NameNode %s must stop before %s takes over, because as a standby with the old list it could become active again. "+
-			"Clients wait from now until the next step", active.Name(), next.Name()).then(active.run(g.ifFilesMatch(stop))))
+	return because("NameNode %s has the next list, and can take over", candidates[0].Name()).then(active.run(Step{Command: command}))
 }
 
 // roll adds a roll of the edit log to the advice, provided that the active NameNode survives it.
 func (g guide) roll(advice Advice) Advice {
 	active := g.active()
-	switch err := g.diagnosis().CheckRoll(); {
+	switch err := g.Diagnosis.CheckRoll(); {
 	case err != nil:
 		return g.deferToStatus(advice.Reason + ", but " + err.Error())
 	case !g.hasActive():

@@ -1,7 +1,6 @@
 package change
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,11 +41,11 @@ func NextStep(ctx context.Context, c *admin.Cluster, r Request) (Advice, error) 
 			facts.Journals[i].Corruption, facts.Journals[i].Verified = verified[j.ID]
 		}
 		advice := Advise(o.Change, facts)
-		if !advice.NeedsVerification {
+		if advice.Verify == nil {
 			return advice, context.Cause(ctx)
 		}
 		for _, j := range o.changing { // This may take long, so the facts are collected again afterwards.
-			if verified[j.ID], err = o.verify(ctx, j, r.Progress(j.ID)); err != nil {
+			if verified[j.ID], err = o.verify(ctx, j, advice.Verify, r.Progress(j.ID)); err != nil {
 				return Advice{}, err
 			}
 		}
@@ -56,7 +55,8 @@ func NextStep(ctx context.Context, c *admin.Cluster, r Request) (Advice, error) 
 type observer struct {
 	Change
 	cluster *admin.Cluster
-	// changing are the journals that have one of the two lists in the site files, and sharing the others on any of the same nodes.
+	files   List
+	// changing are the journals that have that list in the site files, and sharing the others on any of the same nodes.
 	changing, sharing []peers.Journal
 	aliases           map[string]peers.Peer
 	unlisted          []string
@@ -79,61 +79,51 @@ func newObserver(ctx context.Context, c *admin.Cluster, r Request) (*observer, e
 	if err != nil {
 		return nil, err
 	}
-	for _, node := range ch.Added {
-		if c.IsAmong(ctx, node, slices.DeleteFunc(slices.Concat(ch.From, ch.Added), func(other peers.Peer) bool { return other == node })) {
+	for _, node := range without(ch.To, ch.From) {
+		if c.IsAmong(ctx, node, without(ch.All, List{node})) {
 			return nil, fmt.Errorf("%s has the address of another node in the lists. To rename a node, only change the site files, and "+
-				"restart the daemons one at a time. If a lost host's name leads to its successor, remove that name from DNS", node)
+				"restart the daemons one at a time. If a lost host's name leads to its successor, give that name an unused address", node)
 		}
 	}
 	o := &observer{Change: ch, cluster: c, aliases: map[string]peers.Peer{}}
+	for _, j := range c.Journals { // The journals that are furthest from the goal change first.
+		if list := o.listOf(ctx, j); ch.passesThrough(list) && (o.files == nil || list.distance(ch.To) > o.files.distance(ch.To)) {
+			o.files = list
+		}
+	}
+	if o.files == nil {
+		return nil, fmt.Errorf("the list in the site files is neither --from, --to nor a list between them: %s", strings.Join(uris, ", "))
+	}
 	for _, j := range c.Journals {
 		o.add(ctx, j)
-	}
-	if len(o.changing) == 0 {
-		return nil, fmt.Errorf("neither --from nor --to is the list in the site files: %s", strings.Join(uris, ", "))
 	}
 	return o, nil
 }
 
-// add decides how the change concerns journal j.
-func (o *observer) add(ctx context.Context, j peers.Journal) {
+// listOf returns the list of journal j in the site files.
+func (o *observer) listOf(ctx context.Context, j peers.Journal) List {
 	_, uri := o.cluster.ListKeys(j)
-	nodes := peers.NodesOf(uri)
-	switch o.classify(ctx, nodes) {
-	case NoList:
-		o.unlisted = append(o.unlisted, j.ID)
-	case OtherList:
-		shares := false
-		for _, alias := range nodes {
-			for _, node := range slices.Concat(o.From, o.Added) {
-				if o.cluster.IsAmong(ctx, alias, []peers.Peer{node}) {
-					o.aliases[alias.String()] = node
-					shares = true
-				}
-			}
-		}
-		if shares {
-			o.sharing = append(o.sharing, j)
-		}
-	default:
-		o.changing = append(o.changing, j)
-	}
+	return o.cluster.Respell(ctx, peers.NodesOf(uri), o.All)
 }
 
-func (o *observer) classify(ctx context.Context, nodes []peers.Peer) List {
-	switch {
-	case len(nodes) == 0:
-		return NoList
-	case o.cluster.SameNodes(ctx, nodes, o.To):
-		return NewList
-	case o.cluster.SameNodes(ctx, nodes, o.From):
-		return OldList
+// add decides how the change concerns journal j.
+func (o *observer) add(ctx context.Context, j peers.Journal) {
+	switch list := o.listOf(ctx, j); {
+	case len(list) == 0:
+		o.unlisted = append(o.unlisted, j.ID)
+	case list.equals(o.files):
+		o.changing = append(o.changing, j)
+	case slices.ContainsFunc(list, o.All.has):
+		o.sharing = append(o.sharing, j)
+		_, uri := o.cluster.ListKeys(j)
+		for i, alias := range peers.NodesOf(uri) {
+			o.aliases[alias.String()] = list[i]
+		}
 	}
-	return OtherList
 }
 
 func (o *observer) collect(ctx context.Context) (Facts, error) {
-	facts := Facts{Journals: make([]Journal, len(o.changing)), Others: make([]diagnose.Diagnosis, len(o.sharing)),
+	facts := Facts{Files: o.files, Journals: make([]Journal, len(o.changing)), Others: make([]diagnose.Diagnosis, len(o.sharing)),
 		Aliases: o.aliases, Unlisted: o.unlisted}
 	var group errgroup.Group
 	for i, j := range o.changing {
@@ -151,69 +141,62 @@ func (o *observer) collect(ctx context.Context) (Facts, error) {
 	return facts, group.Wait()
 }
 
-// examine returns the facts about one journal. It queries the NameNodes last, because a dead node delays the diagnoses.
+// examine returns the facts about one journal.
 func (o *observer) examine(ctx context.Context, j peers.Journal) (Journal, error) {
-	c := o.cluster
-	facts := Journal{ID: j.ID}
-	facts.Keys, facts.URI = c.ListKeys(j)
-	facts.Files = o.classify(ctx, peers.NodesOf(facts.URI))
-	var group errgroup.Group
-	group.Go(func() (err error) {
-		facts.Old, err = status.Diagnose(ctx, c.WithNodes(j, o.From), j)
-		return err
-	})
-	group.Go(func() (err error) {
-		facts.New, err = status.Diagnose(ctx, c.WithNodes(j, o.To), j)
-		return err
-	})
-	if err := group.Wait(); err != nil {
+	facts := Journal{ID: j.ID, Nodes: map[peers.Peer]admin.Node{}, NodeLists: map[peers.Peer]List{}}
+	facts.Keys, facts.URI = o.cluster.ListKeys(j)
+	poll, err := o.cluster.WithNodes(j, without(o.All, o.Lost)).Poll(ctx, j)
+	if err != nil {
 		return facts, err
 	}
-	facts.NodeLists = o.nodeLists(ctx, j.ID, facts.Keys[0], slices.Concat(facts.Old.Nodes, facts.New.Nodes))
-	nameNodes := c.PollNameNodes(ctx, j)
-	facts.NameNodes = make([]NameNode, len(nameNodes))
-	var wg sync.WaitGroup
-	for i, n := range nameNodes {
-		wg.Go(func() { facts.NameNodes[i] = o.examineNameNode(ctx, n) })
-	}
-	facts.Upgrading = o.isUpgrading(ctx, nameNodes)
-	wg.Wait()
-	return facts, nil
-}
-
-func (o *observer) nodeLists(ctx context.Context, jid, key string, nodes []diagnose.Node) map[peers.Peer]List {
-	lists := map[peers.Peer]List{}
-	for _, n := range nodes {
-		if _, known := lists[n.Peer]; known || !n.Reachable {
+	for _, n := range poll.Nodes {
+		facts.Nodes[n.Peer] = n
+		if !n.Reachable {
 			continue
 		}
-		lists[n.Peer] = UnknownList
-		if running, err := o.cluster.QueryLists(ctx, n.Node); err == nil {
-			lists[n.Peer] = o.classify(ctx, running.NodesOf(jid, key))
+		if running, err := o.cluster.QueryLists(ctx, n); err == nil {
+			facts.NodeLists[n.Peer] = o.cluster.Respell(ctx, running.NodesOf(j.ID, facts.Keys[0]), o.All)
 		}
 	}
-	return lists
+	var remaining []admin.NameNode
+	for _, n := range o.cluster.PollNameNodes(ctx, j) {
+		if o.isLost(ctx, n) {
+			facts.LostNameNodes = append(facts.LostNameNodes, n)
+		} else {
+			remaining = append(remaining, n)
+		}
+	}
+	facts.NameNodes = make([]NameNode, len(remaining))
+	var wg sync.WaitGroup
+	for i, n := range remaining {
+		wg.Go(func() { facts.NameNodes[i] = o.examineNameNode(ctx, n) })
+	}
+	facts.Upgrading = o.isUpgrading(ctx, remaining)
+	wg.Wait()
+	facts.LastActive = o.lastActiveList(facts, o.files)
+	facts.Diagnosis, err = status.Diagnose(ctx, o.cluster.WithNodes(j, facts.LastActive).WithoutNameNodes(facts.LostNameNodes), j)
+	return facts, err
+}
+
+// isLost reports whether a NameNode is on the host of a lost node, and does not contradict that by running.
+func (o *observer) isLost(ctx context.Context, n admin.NameNode) bool {
+	return !n.IsRunning() && slices.ContainsFunc(o.Lost, func(node peers.Peer) bool {
+		return o.cluster.IsAmong(ctx, node, List{{Host: n.Host(), Port: node.Port}})
+	})
 }
 
 func (o *observer) examineNameNode(ctx context.Context, n admin.NameNode) NameNode {
-	if n.AutomaticFailover && n.ZKFC == "" { // An observer restarts as a standby, which its ZKFC may activate.
+	if n.AutomaticFailover && n.ZKFC == "" { // A graceful failover needs an observer's ZKFC too.
 		n.ZKFC = o.cluster.ProbeZKFC(ctx, n.ZKFCAddress)
 	}
 	if !n.HasReported() {
 		return NameNode{NameNode: n}
 	}
-	usesNew, errNew := o.cluster.NameNodeUses(ctx, n, o.To)
-	usesOld, errOld := o.cluster.NameNodeUses(ctx, n, o.From)
-	switch err := cmp.Or(errNew, errOld); {
-	case usesNew && !usesOld:
-		return NameNode{NameNode: n, List: NewList}
-	case usesOld && !usesNew:
-		return NameNode{NameNode: n, List: OldList}
-	case err != nil:
+	list, err := o.cluster.NameNodeList(ctx, n, o.All)
+	if err != nil {
 		n.Error = err.Error()
-		return NameNode{NameNode: n}
 	}
-	return NameNode{NameNode: n, List: OtherList}
+	return NameNode{NameNode: n, List: list}
 }
 
 // isUpgrading reports whether an ordinary or a rolling upgrade is known to be unfinalized.
@@ -230,8 +213,8 @@ func (o *observer) isUpgrading(ctx context.Context, nameNodes []admin.NameNode) 
 
 // verify reads all segments of the staying nodes, and describes the first one that is corrupt or cannot be read. Package change judges
 // the missing segments itself.
-func (o *observer) verify(ctx context.Context, j peers.Journal, progress admin.Progress) (corruption string, err error) {
-	report, err := fsck.Nodes(ctx, o.cluster.WithNodes(j, o.Staying), j, 0, progress)
+func (o *observer) verify(ctx context.Context, j peers.Journal, staying List, progress admin.Progress) (corruption string, err error) {
+	report, err := fsck.Nodes(ctx, o.cluster.WithNodes(j, staying), j, 0, progress)
 	for _, f := range report.Findings {
 		if !f.Repaired && (f.Problem == fsck.Damaged || f.Problem == fsck.Disputed || f.Problem == fsck.Unchecked) {
 			return fmt.Sprintf("%s stays, but its segments are not known to be intact: %s", f.Where, f.Reason), err

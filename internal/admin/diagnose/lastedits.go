@@ -16,7 +16,7 @@ import (
 // findMayLackEdits finds a journal of which a majority may have lost acknowledged edits, until a NameNode has taken over.
 func findMayLackEdits(d Diagnosis) []Finding {
 	hasTakenOver := !d.Idle && d.InQuorum() >= d.Majority
-	// While one node grows to three, the active NameNode still writes only to the old node.
+	// If the site files have got new nodes too early, the active NameNode still writes all edits to the old ones.
 	isGrowing := len(admin.InState(d.WithOtherLists(), admin.NameNodeActive)) > 0 && d.hasUpToDateWriter()
 	onlyOneNameNode := len(d.NameNodes) > 0 && !d.HasSeveralCandidates()
 	if hasTakenOver || isGrowing || onlyOneNameNode || !d.WasUsed() || !d.countVotes(d.Nodes).mayLackEdits(d.Majority) {

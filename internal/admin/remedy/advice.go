@@ -98,6 +98,7 @@ const (
 	DeadActive      Section = "troubleshooting.md#the-active-namenode-seems-dead"
 	CannotRead      Section = "troubleshooting.md#a-standby-cannot-read"
 	ChangeNodes     Section = "operations.md#change-the-set-of-nodes"
+	LostMaster      Section = "operations.md#a-master-host-is-lost"
 	MoveEdits       Section = "operations.md#move-the-edits-to-another-disk"
 	Diverged        Section = "fsck.md#diverged-edit-logs"
 	LostEdits       Section = "fsck.md#when-edits-are-lost"

@@ -267,7 +267,9 @@ func (a adviser) forHole(hole storage.Range) Advice {
 
 func (a adviser) forOtherList(n admin.NameNode) Advice {
 	show := run(a.hostOf(n), showNodeList)
-	if n.State == admin.NameNodeActive { // The safe way to restart an active NameNode depends on how the list changed.
+	// The safe way to restart the NameNode depends on how the list has changed. During change-nodes, the lists differ by one node.
+	differsByOne := len(n.OwnList.Addresses)+len(a.Nodes)-2*len(n.OwnList.Shared) == 1
+	if n.State == admin.NameNodeActive || differsByOne {
 		return show.thenAsk(OldList, "Are you adding, removing or moving nodes, or are the site files of one host outdated? "+
 			"In the first case, continue with 'journalnode change-nodes'.")
 	}

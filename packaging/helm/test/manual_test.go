@@ -75,6 +75,8 @@ func TestManual(t *testing.T) {
 	values(quickSync + "replicas: 5")
 	run("grow")
 	w.stop()
+	w = c.startWriterWithout(1)
+	w.stop()
 	w = c.startWriter()
 	settled(16)
 	w.verify()

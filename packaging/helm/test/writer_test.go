@@ -44,13 +44,17 @@ func siteKeys(t *testing.T, text string) map[string]string {
 
 // startWriter starts a writer configured from the ConfigMap. The first writer formats the journal, and later ones take
 // over from their predecessor.
-func (c *cluster) startWriter() *writer {
+func (c *cluster) startWriter() *writer { return c.startWriterWithout(0) }
+
+// startWriterWithout is like startWriter, but leaves so many nodes out at the end of the list.
+func (c *cluster) startWriterWithout(last int) *writer {
 	keys := siteKeys(c.t, c.config.Data["hdfs-site.xml"])
 	var nodes []*hadoop.JournalNode
 	uri := keys["dfs.namenode.shared.edits.dir"] + keys["dfs.namenode.shared.edits.dir."+hadoop.JournalID]
 	for address := range strings.SplitSeq(strings.Split(uri, "/")[2], ";") {
 		nodes = append(nodes, &hadoop.JournalNode{RPC: address})
 	}
+	nodes = nodes[:len(nodes)-last]
 	files := map[string]string{}
 	if c.site.Realm != nil {
 		keys = nodetest.With(keys, "hadoop.security.authentication", "kerberos", "hadoop.rpc.protection", "privacy")

@@ -28,8 +28,8 @@ in combination with OnDelete. Helm 4 cannot remove the field, so the user must. 
 {{- end -}}
 {{- end -}}
 
-{{/* Removing nodes, or adding more than two, could create a majority that lacks edits. The previous size is read from
-an annotation, which kubectl scale does not change. */}}
+{{/* The manual has steps only for adding two nodes, and other changes could create a majority that lacks edits. The previous size is
+read from an annotation, which kubectl scale does not change. */}}
 {{- define "gojn.checkReplicas" -}}
 {{- $new := int .Values.replicas -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "gojn.name" .) -}}

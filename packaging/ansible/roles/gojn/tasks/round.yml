@@ -35,10 +35,12 @@
   changed_when: ansible_check_mode and not gojn_advice.done
 
 - name: Leave a question to the operator, and end an endless loop
-  when: inventory_hostname in gojn_guide_hosts and not gojn_advice.done and (gojn_must_decide or gojn_round | int > 60)
+  vars:
+    gojn_max_rounds: "{{ 30 * (gojn_from | symmetric_difference(gojn_to) | length + 1) }}"
+  when: inventory_hostname in gojn_guide_hosts and not gojn_advice.done and (gojn_must_decide or gojn_round | int > gojn_max_rounds | int)
   ansible.builtin.fail:
     msg: >-
-      {{ gojn_advice.reason }}. {{ gojn_advice.question.text | default('That is still so after 60 rounds.') }}
+      {{ gojn_advice.reason }}. {{ gojn_advice.question.text | default('That is still so after ' ~ gojn_max_rounds ~ ' rounds.') }}
       Run the playbook again afterwards.
 
 - name: Continue
