@@ -129,7 +129,7 @@ func TestFailures_Flushes(t *testing.T) {
 	}
 }
 
-// TestFailures_SlowDisk: the check allows gojn some extra time for a roll or a download, but none for a takeover or a
+// TestFailures_SlowDisk: the check allows gojn the time of its extra flushes in a roll, a takeover or a download, but none for a
 // restart. The report still lists Java as ahead.
 func TestFailures_SlowDisk(t *testing.T) {
 	const roll, takeover, download, restart = 0, 1, 3, 4
@@ -137,7 +137,8 @@ func TestFailures_SlowDisk(t *testing.T) {
 		scenario int
 		ours     float64
 		fails    bool
-	}{{roll, 130, false}, {roll, 140, true}, {takeover, 110, true}, {download, 130, false}, {download, 140, true}, {restart, 110, true}} {
+	}{{roll, 130, false}, {roll, 140, true}, {takeover, 140, false}, {takeover, 160, true},
+		{download, 170, false}, {download, 190, true}, {restart, 110, true}} {
 		r := singleValueRow("", p50, c.ours, 100)
 		r.scenario = slowDiskScenarios(quick)[c.scenario]
 		if failed := failures(r); (failed != nil) != c.fails {

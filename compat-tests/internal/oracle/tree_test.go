@@ -38,10 +38,10 @@ func TestReadTree(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := oracle.Tree{
-		"in_use.lock": "", "current/": "-rwxr-xr-x", "current/VERSION": "cTime=0\n", "current/committed-txid": "258",
+		"in_use.lock": "", "current/": "directory", "current/VERSION": "cTime=0\n", "current/committed-txid": "258",
 		"current/last-promised-epoch": "3\n", "current/edits_inprogress_0000000000000000009": "header ffffffbd00000000",
 		"current/edits_inprogress_0000000000000000004.empty": "3 bytes", "current/paxos/": "-rwxr-xr-x",
-		"current/paxos/9": "record", "previous/": "-rwxr-xr-x",
+		"current/paxos/9": "record", "previous/": "directory",
 	}
 	if !maps.Equal(tree, want) {
 		t.Errorf("%q\nnot\n%q", tree, want)
