@@ -72,14 +72,13 @@ func TestSwitchAsksAboutTheVote(t *testing.T) {
 	}
 }
 
-// TestSwitchRefusesIfNeeded: gojn-switch refuses to switch if safe-to-restart reports that a NameNode needs the node.
-// After any other failure it prints the reason and continues.
+// TestSwitchRefusesIfNeeded: gojn-switch switches only if safe-to-restart says yes. Otherwise it prints the reason and a way on.
 func TestSwitchRefusesIfNeeded(t *testing.T) {
 	for answer, want := range map[string]string{
-		"echo yes: a": `^continued\n$`,
-		"echo no: a: jn2 is out; echo needed: a; false": `(?s)jn2 is out.*nothing was changed.*refused\n$`,
-		"echo no: a: a ticket is needed: 403; false":    `(?s)403.*cannot tell.*continued\n$`,
-		"false": `(?s)could not run.*cannot tell.*continued\n$`,
+		"echo yes: a":                                `^continued\n$`,
+		"echo no: a: jn2 is out; false":              `(?s)jn2 is out.*nothing was changed.*refused\n$`,
+		"echo no: a: a ticket is needed: 403; false": `(?s)403.*as an HDFS superuser.*refused\n$`,
+		"false": `(?s)could not run.*--accept-outage.*refused\n$`,
 	} {
 		got := callSwitchFunc(t, "eval", "accept_outage=false; service_is_running() { true; }; "+
 			"ask_journalnode() { "+answer+

@@ -1,10 +1,14 @@
 #!/usr/bin/env bash
-# Lints the playbooks, and runs them over ssh against booted Debian hosts with Kerberos and ZKFCs, while a client writes. Runs are killed
-# and repeated. With COMPAT_LONG=all, three nodes also grow to five. Ansible, the KDC and the client are this machine's programs, in the hosts' network.
+# Lints the playbooks, and runs them over ssh against booted Debian hosts with ZKFCs, while a client writes. Runs are killed and repeated.
+# Ansible, the KDC and the client are this machine's programs, in the hosts' network. The argument selects the site:
+#
+#   kerberos  has only /etc/hadoop/conf
+#   simple    is the same without Kerberos
+#   tdp       has Kerberos and a directory for each daemon; it also loses a master, and grows to five nodes
 set -euo pipefail
 cd "$(dirname "$0")/.."
-hosts=(m1 m2 m3 m4 m5)
-[ "${COMPAT_LONG:-}" != all ] || hosts+=(m6)
+kind=$1 hosts=(m1 m2 m3 m4) jn_conf=conf nn_conf=conf
+[ "$kind" != tdp ] || hosts+=(m5 m6) jn_conf=conf.jn nn_conf=conf.nn
 . scripts/booted-hosts.sh
 
 site=$scratch/site # has the same path on each host
@@ -63,6 +67,10 @@ configure() { # configure <directory>
     dfs.journalnode.kerberos.internal.spnego.principal HTTP/_HOST@EXAMPLE.COM \
     dfs.web.authentication.kerberos.principal HTTP/_HOST@EXAMPLE.COM dfs.web.authentication.kerberos.keytab "$site/HTTP.keytab" \
     >"$1/hdfs-site.xml"
+  if [ "$kind" = simple ]; then
+    sed -i -E 's/<property><name>[^<]*(authentication|kerberos|keytab|initializers|token)[^<]*<.name><value>[^<]*<.value><.property>//g' "$1"/*.xml
+    if grep kerberos "$1"/*.xml; then exit 1; fi
+  fi
 }
 
 # make_site_template adds ssh, Kerberos and the Java services to what all hosts have. The NameNode's unit does not have the default name.
@@ -75,22 +83,23 @@ make_site_template() {
   install -D -m 600 "$scratch/key.pub" "$root/root/.ssh/authorized_keys"
   install -m 600 "$scratch/key" "$root/root/.ssh/id_ed25519"
   echo 'StrictHostKeyChecking accept-new' >"$root/root/.ssh/config"
-  configure "$root/etc/hadoop/conf.nn"
-  configure "$root/etc/hadoop/conf.jn"
-  java_unit $unit conf.jn journalnode
-  java_unit namenode conf.nn namenode
-  java_unit hadoop-hdfs-zkfc conf.nn zkfc
-  java_unit zookeeper conf.nn zookeeper 2181 /data/zookeeper
+  configure "$root/etc/hadoop/$nn_conf"
+  configure "$root/etc/hadoop/$jn_conf"
+  java_unit $unit $jn_conf journalnode
+  java_unit namenode $nn_conf namenode
+  java_unit hadoop-hdfs-zkfc $nn_conf zkfc
+  java_unit zookeeper $nn_conf zookeeper 2181 /data/zookeeper
+  install -m 600 /dev/null "$root/etc/default/$unit"
 }
 
-as_hdfs() { on "$1" inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/conf.nn hdfs "${@:2}" >>"$scratch/hdfs.log" 2>&1; }
+as_hdfs() { on "$1" inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/$nn_conf hdfs "${@:2}" >>"$scratch/hdfs.log" 2>&1; }
 
 # web <method> <path> sends a WebHDFS request to whichever NameNode accepts it.
 web() {
   local host
   for host in m1 m5 m2; do
     in_lan curl -sf --noproxy '*' --connect-timeout 1 -m 60 --negotiate -u : --resolve "$host:9870:$(address $host)" -X "$1" \
-      "http://$host:9870/webhdfs/v1/$2" && return
+      "http://$host:9870/webhdfs/v1/$2&user.name=hdfs" && return
   done
 }
 
@@ -135,11 +144,11 @@ write_inventory() {
     for host in "${hosts[@]}"; do echo "$host.example.com ansible_host=$(address "$host")"; done
     printf '%s\n' '[hdfs_nn]' m{1,2}.example.com '[all:vars]' ansible_user=root ansible_become=false ansible_pipelining=true \
       ansible_python_interpreter=/usr/bin/python3 "ansible_ssh_private_key_file=$scratch/key" \
-      gojn_principal=hdfs "gojn_keytab=$site/hdfs.keytab" gojn_namenode_unit=namenode gojn_wait_minutes=5 \
-      "gojn_write_list=$scratch/write-list.yml"
+      gojn_namenode_unit=namenode gojn_wait_minutes=5 "gojn_write_list=$scratch/write-list.yml"
+    [ "$kind" = simple ] || printf '%s\n' gojn_principal=hdfs "gojn_keytab=$site/hdfs.keytab"
   } >"$scratch/inventory"
   awk '/^```$/ {on = 0} on; /^```yaml$/ {on = 1}' docs/ansible.md >"$scratch/write-list.yml"
-  export ANSIBLE_HOME=$scratch/ansible ANSIBLE_DISPLAY_SKIPPED_HOSTS=false ANSIBLE_NOCOLOR=1 LC_ALL=C.UTF-8
+  export ANSIBLE_HOME=$scratch/ansible ANSIBLE_NOCOLOR=1 LC_ALL=C.UTF-8
   export ANSIBLE_SSH_ARGS="-F none -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=$scratch/known_hosts"
 }
 
@@ -174,24 +183,37 @@ kill_at() {
 
 what_runs() { [ "$(pid)" = 0 ] || echo "${name##*-}:$(program)"; }
 running_version() { [ "$(pid)" = 0 ] || inside "/proc/$(pid)/exe" version | cut -d ' ' -f 3; }
-site_state() { each pid && each inside sh -c 'cat /etc/hadoop/*/* /var/lib/dpkg/status /etc/default/* | cksum'; }
-journalnode() { on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/conf.jn journalnode "$@"; }
+site_state() { pid && inside sh -c 'cat /etc/hadoop/*/* /var/lib/dpkg/status /etc/default/* | cksum; ls -d /usr/lib/gojn* 2>&1 || true'; }
+journalnode() { on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/$jn_conf HADOOP_USER_NAME=hdfs journalnode "$@"; }
+
+count() { grep -c -- "$1" "$output" || true; }
+edit_site() { on "$1" inside sed -i "$2" /etc/hadoop/$jn_conf/hdfs-site.xml; }
+
+reports_problems() {
+  local before package=(-e "gojn_package=$scratch/0.0.1.deb")
+  edit_site m2 's|/data/journal|/proc/journal|'
+  on m4 inside mv /etc/hadoop /etc/aside
+  in_lan ip link set m3 down
+  before=$(on m1 site_state)
+  play "rollout.yml refuses" "exit 2, 0 changed" "$newest" rollout "${package[@]}"
+  expect "and reports all problems together" \
+    "*No host was changed*m1.example.com*peer m3:8485*m2.example.com*/proc/journal*m3.example.com*ssh*m4.example.com*no hdfs-site.xml*" \
+    tail -n 30 "$output"
+  expect "before it changes a host" "$before" on m1 site_state
+  edit_site m2 's|/proc/journal|/data/journal|'
+  on m4 inside mv /etc/aside /etc/hadoop
+  play "a directory without site files is refused" "exit 2, 0 changed" "$oldest" rollout "${package[@]}" --limit 'm4*' \
+    -e gojn_journalnode_conf_dir=/etc/hadoop/missing
+  play "a new host is prepared while another is lost" "exit 0, [1-9]* changed" "$oldest" rollout "${package[@]}" --limit 'm4*'
+  in_lan ip link set m3 up
+}
 
 switches_to_gojn() {
   local before package=(-e "gojn_package=$scratch/0.0.1.deb")
-  before=$(site_state)
+  before=$(each site_state)
   play "rollout.yml runs with --check" "exit 0, [1-9]* changed" "$oldest" rollout "${package[@]}" --check
-  expect "and changes nothing" "$before" site_state
-
-  on m3 inside systemctl stop $unit
-  before=$(on m1 pid)
-  moment=3 kill_at 'Wait until the NameNodes can spare' "$oldest" rollout "${package[@]}"
-  on m3 inside systemctl start $unit
-  expect "the killed run's wait would have ended" "*yes: *" journalnode safe-to-restart --wait --roll
-  sleep 20
-  expect "but nothing has restarted its node" "$before" on m1 pid
-
-  moment=4 kill_at 'Run what is due' "$oldest" rollout "${package[@]}"
+  expect "and changes nothing" "$before" each site_state
+  moment=3 kill_at 'Run what is due' "$oldest" rollout "${package[@]}"
   play "the next run completes the switch" "exit 0, [1-9]* changed" "$oldest" rollout "${package[@]}"
   expect "the nodes run gojn, and the stopped ones stay stopped" "m1:journalnode m2:journalnode m3:journalnode" each what_runs
   play "a second run changes nothing" "exit 0, 0 changed" "$newest" rollout "${package[@]}"
@@ -200,21 +222,43 @@ switches_to_gojn() {
 
 upgrades() {
   local package=(-e "gojn_package=$scratch/0.0.2.deb")
+  # This is what the playbook of 1.5 could leave behind.
+  for host in m2 m3; do on $host inside sh -c "echo HADOOP_CONF_DIR=/etc/hadoop/missing >>/etc/default/$unit"; done
+  on m3 inside systemctl restart $unit 2>/dev/null || true
+  # A node stands in for the backup, which would need a target and a checkpoint.
+  on m1 inside systemd-run -q --unit gojn-backup /usr/bin/journalnode run \
+    -D dfs.journalnode.edits.dir=/data/stand-in -D dfs.journalnode.rpc-address=127.0.0.1:1485 -D dfs.journalnode.http-address=127.0.0.1:1480
+  play "a failed unit stops the upgrade" "exit 2, 0 changed" "$newest" rollout "${package[@]}"
+  expect "and is to come first" "*m3.example.com*The service has failed*--limit*" tail -n 30 "$output"
+  play "which starts it" "exit 0, [1-9]* changed" "$newest" rollout "${package[@]}" --limit 'm3*' -e gojn_journalnode_conf_dir=/etc/hadoop/$jn_conf
   moment=0 kill_at 'Show what is due' "$newest" rollout "${package[@]}"
   play "the next run completes the upgrade" "exit 0, [1-9]* changed" "$newest" rollout "${package[@]}"
   expect "all nodes run the new version" "0.0.2, 0.0.2, 0.0.2," each running_version
+  # shellcheck disable=SC2016 # the host's shell expands it
+  expect "and so does the backup" "*0.0.2,*" on m1 inside sh -c '/proc/$(systemctl show -P MainPID gojn-backup)/exe version'
+  on m1 inside systemctl stop gojn-backup
+  expect "the settings are still private" 600 on m2 inside stat -c %a /etc/default/$unit
   is_healthy "after the upgrade"
+}
+
+warns_of_unknown_name() {
+  on m1 inside sed -i.good /m3/d /etc/hosts
+  expect "status warns of a name that has left DNS" "*the name of m3:8485 does not resolve*Do not fail over*" \
+    on m1 inside sh -c "HADOOP_CONF_DIR=/etc/hadoop/$jn_conf journalnode status || true"
+  on m1 inside mv /etc/hosts.good /etc/hosts
 }
 
 moves_node() {
   local before move=(change-nodes -e '{gojn_from: [m1, m2, m3], gojn_to: [m1, m2, m4]}')
-  before=$(site_state)
+  before=$(each site_state)
   play "change-nodes.yml runs with --check" "exit 0, 1 changed" "$oldest" "${move[@]}" --check
-  expect "and changes nothing" "$before" site_state
+  expect "and changes nothing" "$before" each site_state
   kill_at 'journalnode join' "$oldest" "${move[@]}"
   moment=0 kill_at 'changed: [m2.example.com] => (item=' "$newest" "${move[@]}"
   moment=5 kill_at 'systemctl restart' "$newest" "${move[@]}"
   play "the next run completes the move" "exit 0, [1-9]* changed" "$oldest" "${move[@]}"
+  expect "it has printed few lines about hosts that it skips" "@([0-9]|1[0-9])" count '^skipping'
+  expect "and has repeated no reason" 0 count RETRYING
   expect "the new node runs in place of the old one" "m1:journalnode m2:journalnode m4:journalnode" each what_runs
   expect "status finds nothing wrong" "*3 of 3 nodes receive*m4:8485*" journalnode status
   play "a second run changes nothing" "exit 0, 0 changed" "$newest" "${move[@]}"
@@ -228,7 +272,7 @@ master_step() { # master_step <host> <block of docs/operations.md>
 # loses_master follows "A master host is lost" for the host of the active NameNode.
 loses_master() {
   local host replace=(change-nodes -e '{gojn_from: [m1, m2, m4], gojn_to: [m1, m4, m5], gojn_lost: [m2]}')
-  on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/conf.nn sh -c "kinit -kt $site/hdfs.keytab hdfs && hdfs haadmin -failover nn1 nn2" >>"$scratch/hdfs.log" 2>&1
+  on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/$nn_conf sh -c "kinit -kt $site/hdfs.keytab hdfs && hdfs haadmin -failover nn1 nn2" >>"$scratch/hdfs.log" 2>&1
   in_lan ip link set m2 down
   on m2 inside systemctl stop namenode hadoop-hdfs-zkfc $unit
   await "the other NameNode takes over" true more_than $(($(acknowledged) + 3))
@@ -259,10 +303,19 @@ grows_to_five() {
 }
 
 switches_back() {
-  local before
+  local before first back
   before=$(each what_runs)
-  play "rollout.yml switches back" "exit 0, [1-9]* changed" "$newest" rollout -e gojn_service_runs=java \
-    --limit "$(sed 's/:journalnode/*/g; s/ /,/g' <<<"$before")"
+  back=(rollout -e gojn_service_runs=java --limit "$(sed 's/:journalnode/*/g; s/ /,/g' <<<"$before")")
+  on m4 inside systemctl stop $unit
+  first=$(on m1 pid)
+  moment=2 kill_at 'Keep waiting' "$oldest" "${back[@]}"
+  expect "a wait prints its reason once" 1 count 'no: ns1: .*m4:8485'
+  on m4 inside systemctl start $unit
+  expect "the killed run's wait would have ended" "*yes: *" journalnode safe-to-restart --wait --roll
+  sleep 5
+  expect "but nothing has restarted its node" "$first" on m1 pid
+
+  play "rollout.yml switches back" "exit 0, [1-9]* changed" "$newest" "${back[@]}"
   expect "the nodes run Java" "${before//journalnode/java}" each what_runs
   is_healthy "after switching back"
 }
@@ -286,11 +339,15 @@ boot_hosts --bind-ro="$site"
 start_cluster
 touch "$scratch/writing" "$scratch/acknowledged"
 write &
+reports_problems
 switches_to_gojn
 upgrades
+warns_of_unknown_name
 moves_node
-loses_master
-[ "${COMPAT_LONG:-}" != all ] || grows_to_five
+if [ "$kind" = tdp ]; then
+  loses_master
+  grows_to_five
+fi
 switches_back
 rm "$scratch/writing"
 expect "none of $(acknowledged) acknowledged directories is lost" "" missing

@@ -30,7 +30,7 @@ bin/journalnode completion bash | put 644 share/bash-completion/completions/jour
 bin/journalnode completion fish | put 644 share/fish/vendor_completions.d/journalnode.fish
 put 755 share/gojn/hadoop/bin/java <packaging/hadoop/bin/java
 for file in packaging/namenode-functions.sh packaging/hadoop/*.sh monitoring/{alerts.yml,dashboard.json,prometheus.yml} \
-  packaging/ansible/{*.yml,roles/gojn/*/*.yml}; do
+  packaging/ansible/{*.yml,roles/gojn/*/*}; do
   put 644 "share/gojn/${file#packaging/}" <"$file"
 done
 for file in LICENSE docs/*.png docs/internals/*.svg; do

@@ -174,20 +174,20 @@ over_bigtop() {
   put old
   obeys "$format, before the switch" sleep
   javas=$(service_files)
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   obeys "after the switch" journalnode
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   obeys "after the switch back" sleep
   expect "Java's service is as it was" "$javas" service_files
 
   put released
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   put old
   obeys "switched by $released" journalnode
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   expect "and switched back by this version" "sleep enabled $javas" echo "$(node) $(service_files)"
   put released
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   edit --full
   put old
   expect "an edited unit in /etc stays through the upgrade" "1 journalnode" echo "$(edits) $(start_anew)"
@@ -211,7 +211,7 @@ foreign_usr_local() {
   inside mkdir -p /srv/shared
   inside mount -o "bind,$1" /srv/shared /usr/local
   put old
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   expect "$format: nothing is written to a /usr/local that is mounted $1" "" inside ls -A /srv/shared
   obeys "there" journalnode
   restart_machine
@@ -254,7 +254,7 @@ beside_bigtop() {
   expect "also if gojn is removed" "active running $before $javas" echo "$(running_pid) $(service_files)"
 
   steps "$format" /mnt/old
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   before=$(pid)
   steps "$format" /mnt/new
   expect "after the switch, gojn runs through an upgrade" "$before journalnode enabled" echo "$(pid) $(node)"
@@ -262,7 +262,7 @@ beside_bigtop() {
   expect "removed, it gives the service back" "sleep enabled $javas" echo "$(node) $(service_files)"
 
   steps "$format" /mnt/old
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   steps "bigtop-$format"
   expect "Bigtop's package is removed" "" inside find /usr/lib/systemd /lib/systemd -name "$unit*"
   expect "and gojn runs" "journalnode enabled" node

@@ -16,7 +16,7 @@ exec 9>.cache/release/lock
 flock -n 9 || { echo "Another release check is running." >&2 && exit 1; }
 
 # These variables would select fewer tests or another binary. GOFLAGS also disables the cache of test results.
-unset MAKEFLAGS TESTS CRASH CLASSES CORE NEGATIVE ROUNDS SEED CONTROL COMPAT_LONG GOJN_JOURNALNODE ARCHES MODULES RELEASE VERSION
+unset MAKEFLAGS TESTS CRASH CLASSES CORE NEGATIVE ROUNDS SEED SITES CONTROL COMPAT_LONG GOJN_JOURNALNODE ARCHES MODULES RELEASE VERSION
 export GOFLAGS='-trimpath -count=1'
 
 # skipped matches what go test, gotestsum, the scripts and Hadoop's suites print for a test that has not run.

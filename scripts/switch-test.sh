@@ -79,31 +79,28 @@ refuses() {
   local before
   before=$(running_pid && service_files)
   restart_second
-  expect "check warns of it" "*warning  peer 127.0.0.2:8485/ns1: the active NameNode cannot rely on the peer*" inside gojn-switch check
-  expect "$1 refuses" "*127.0.0.2:8485*an active NameNode needs this node*code 1" inside sh -c "gojn-switch $1 2>&1; echo code \$?"
+  expect "$1 refuses" "*127.0.0.2:8485*an active NameNode may need this node*code 1" inside sh -c "gojn-switch $1 2>&1; echo code \$?"
   expect "and has changed nothing" "$before" echo "$(running_pid && service_files)"
 }
 
 # refuses_beside_frozen_peer checks that gojn-switch treats an unresponsive peer as down.
 refuses_beside_frozen_peer() {
   inside systemctl kill -s STOP jn3
-  expect "to-java refuses beside a frozen peer" "*127.0.0.3:8485*an active NameNode needs this node*code 1" \
+  expect "to-java refuses beside a frozen peer" "*127.0.0.3:8485*an active NameNode may need this node*code 1" \
     inside sh -c 'gojn-switch to-java 2>&1; echo code $?'
   inside systemctl kill -s CONT jn3
   await_quorum
 }
 await_quorum() { inside runuser -u hdfs -- journalnode safe-to-restart --config /etc/hadoop/conf --wait --roll; }
 
-# refuses_with_restricted_jmx checks that gojn-switch detects a restarted peer from its segments when only
-# administrators may read the peer's /jmx.
+# refuses_with_restricted_jmx checks that gojn-switch refuses if only administrators may read a peer's /jmx.
 refuses_with_restricted_jmx() {
   local site=/etc/hadoop/jn2/core-site.xml
   inside cp $site $site.open
   xml hadoop.security.authorization true hadoop.security.instrumentation.requires.admin true dfs.cluster.administrators nobody |
     inside tee $site >/dev/null
   restart_second
-  expect "check cannot examine the peer" "*warning  peer 127.0.0.2:8485/ns1: cannot determine*403*" inside gojn-switch check
-  expect "to-gojn refuses" "*127.0.0.2:8485: its list of segments shows*code 1" inside sh -c 'gojn-switch to-gojn 2>&1; echo code $?'
+  expect "to-gojn refuses" "*127.0.0.2:8485*403*nothing was changed*code 1" inside sh -c 'gojn-switch to-gojn 2>&1; echo code $?'
   inside mv $site.open $site
 }
 

@@ -290,12 +290,12 @@ switches() {
   before=$(pid)
   expect "an installation leaves a site's unit" "*stays as it is*code 0" switch install
   inside chown root /data/1/journal/below
-  expect "the check runs as the service's user" "*failed *directory*nothing was changed*code 1" switch to-gojn
+  expect "the check runs as the service's user" "*failed *directory*nothing was changed*code 1" switch to-gojn --accept-outage
   inside chown hdfs /data/1/journal/below
   echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null
-  expect "and with its options" "*failed *rpc-address*code 1" switch to-gojn
+  expect "and with its options" "*failed *rpc-address*code 1" switch to-gojn --accept-outage
   expect "Java's node was not touched" "active running $before" running_pid
-  expect "if gojn does not start" "*gojn does not start*rpc-address*code 1" switch to-gojn --no-check
+  expect "if gojn does not start" "*gojn does not start*rpc-address*code 1" switch to-gojn --accept-outage --no-check
   is_javas "Java's service is back"
   inside rm /etc/default/$unit
 
@@ -304,20 +304,21 @@ switches() {
   inside systemctl stop jvm
   expect "no check leaves a unit" "" inside find /run -maxdepth 3 -name 'gojn-check*'
 
-  expect "it switches" "*ok *saved*java.conf*gojn runs*code 0" switch to-gojn
+  expect "without a list of nodes it cannot tell, and refuses" "*shared.edits.dir*nothing was changed*--accept-outage*code 1" switch to-gojn
+  expect "it switches" "*ok *saved*java.conf*gojn runs*code 0" switch to-gojn --accept-outage
   is_gojns "to gojn, without Java's drop-ins"
   before=$(pid)
-  expect "a second switch" "*already*code 0" switch to-gojn
+  expect "a second switch" "*already*code 0" switch to-gojn --accept-outage
   expect "does nothing" "active running $before" running_pid
   restart_machine
   await "after a reboot it is gojn" "journalnode enabled" node
   drop_in /etc gojn.conf WatchdogSec=30
-  expect "it switches back" "*code 0" switch to-java
+  expect "it switches back" "*code 0" switch to-java --accept-outage
   is_javas "to what was there"
-  expect "a second switch back does nothing" "*nothing to do*code 0" switch to-java
-  inside gojn-switch to-gojn --no-check
+  expect "a second switch back does nothing" "*nothing to do*code 0" switch to-java --accept-outage
+  inside gojn-switch to-gojn --accept-outage --no-check
   expect "gojn's drop-ins come back with it" 30s shows WatchdogUSec
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   is_javas "and go with it"
 }
 
@@ -331,46 +332,46 @@ withheld_vote() {
   site_xml dfs.nameservices ns1,ns2 dfs.journalnode.edits.dir /data/1/journal/below disk /data/1 dfs.journalnode.edits.dir.ns2 '${disk}/journal/of-ns2'
   wiped_journal $current
   echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null
-  expect "undoing a failed switch only warns" "*gojn does not start*can lose acknowledged edits*the Java JournalNode runs*code 1" switch to-gojn --no-check
+  expect "undoing a failed switch only warns" "*gojn does not start*can lose acknowledged edits*the Java JournalNode runs*code 1" switch to-gojn --accept-outage --no-check
   is_javas "and goes back"
   inside rm /etc/default/$unit
 
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   before=$(pid)
-  expect "the way back is refused" "*$edits/ns2 does not vote*nothing was changed*--roll*journalnode status*code 1" switch to-java
+  expect "the way back is refused" "*$edits/ns2 does not vote*nothing was changed*--roll*journalnode status*code 1" switch to-java --accept-outage
   expect "before gojn is stopped" "active running $before" running_pid
   inside chmod -x /usr/local/bin/journalnode
-  expect "also if gojn cannot run" "*Permission denied*does not confirm*nothing was changed*code 1" switch to-java
+  expect "also if gojn cannot run" "*Permission denied*does not confirm*nothing was changed*code 1" switch to-java --accept-outage
   inside chmod +x /usr/local/bin/journalnode
-  expect "the refusal has an override" "*does not vote*the Java JournalNode runs*code 0" switch to-java --accept-loss
+  expect "the refusal has an override" "*does not vote*the Java JournalNode runs*code 0" switch to-java --accept-outage --accept-loss
   is_javas "which goes back"
 
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   drop_in /etc kill.conf "ExecStopPost=+/bin/sh -c 'kill -KILL \$\$(cat /run/switch.pid)'"
-  inside sh -c 'echo $$ >/run/switch.pid && exec gojn-switch to-java --accept-loss' || true
-  await "an interrupted way back is refused too" "*does not vote*to-gojn puts gojn back*code 1" switch to-java
+  inside sh -c 'echo $$ >/run/switch.pid && exec gojn-switch to-java --accept-outage --accept-loss' || true
+  await "an interrupted way back is refused too" "*does not vote*to-gojn puts gojn back*code 1" switch to-java --accept-outage
   inside rm /etc/gojn/$unit.service.d/kill.conf
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   expect "a removal succeeds" "*does not vote*stopped and disabled*code 0" switch uninstall
   expect "and Java's node does not start" "inactive dead disabled $etc_unit" echo "$(sysd_state) $(shows UnitFileState) $(shows FragmentPath)"
 
   echo 5 | inside runuser -u hdfs tee $current/last-{promised,writer}-epoch >/dev/null
   inside systemctl enable --now $unit
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   drop_in /etc copy.conf "ExecStop=/bin/sh -c 'echo 4 >$current/last-writer-epoch'"
-  expect "a vote that is lost at the stop counts" "*does not vote*gojn runs*stays gojn's*code 1" switch to-java
+  expect "a vote that is lost at the stop counts" "*does not vote*gojn runs*stays gojn's*code 1" switch to-java --accept-outage
   is_gojns "and gojn runs again"
   inside rm $etc_unit.d/copy.conf
   inside systemctl daemon-reload
   inside cp $current/gojn.refused $current/last-writer-epoch
   inside chmod -x /usr/local/bin/journalnode
-  expect "a gojn that cannot run does not confirm the vote" "*does not confirm*nothing was changed*code 1" switch to-java
-  expect "which the override accepts" "*does not confirm*the Java JournalNode runs*code 0" switch to-java --accept-loss
+  expect "a gojn that cannot run does not confirm the vote" "*does not confirm*nothing was changed*code 1" switch to-java --accept-outage
+  expect "which the override accepts" "*does not confirm*the Java JournalNode runs*code 0" switch to-java --accept-outage --accept-loss
   inside chmod +x /usr/local/bin/journalnode
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null
   inside install -d -m 700 $edits/lost+found
-  expect "with the vote it goes back, also if gojn rejects a setting" "!(*vote*)" switch to-java
+  expect "with the vote it goes back, also if gojn rejects a setting" "!(*vote*)" switch to-java --accept-outage
   is_javas "to what was there"
   inside rm /etc/default/$unit
   expect "no look leaves a unit" "" inside find /run -maxdepth 3 -name 'gojn-check*'
@@ -403,13 +404,13 @@ END
   while $more; do
     n=$((n + 1)) more=false
     if killed $n to-gojn --no-check; then more=true; fi
-    inside gojn-switch to-java >/dev/null
+    inside gojn-switch to-java --accept-outage >/dev/null
     is_javas "killed at change $n, a switch is taken back"
     killed $n to-gojn --no-check || true
-    inside gojn-switch to-gojn --no-check >/dev/null
+    inside gojn-switch to-gojn --accept-outage --no-check >/dev/null
     is_gojns "or completed"
     if killed $n to-java; then more=true; fi
-    inside gojn-switch to-java >/dev/null
+    inside gojn-switch to-java --accept-outage >/dev/null
     is_javas "and so is the way back"
     [ $n -lt 50 ] || { fail "gojn-switch never ends well" && break; }
   done
@@ -419,26 +420,26 @@ END
 keeps_state() {
   inside systemctl disable --now $unit
   javas=$(service_files)
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   expect "a stopped and disabled service stays so" "inactive dead disabled" echo "$(sysd_state) $(shows UnitFileState)"
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   expect "also on the way back" "inactive dead $javas" echo "$(sysd_state) $(service_files)"
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   inside systemctl enable $unit
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   expect "enabled after the switch, it stays so" enabled shows UnitFileState
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   inside systemctl disable $unit
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   expect "and disabled" "$javas" service_files
 
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   inside systemctl mask $unit || true
-  expect "a masked gojn is not switched back" "*is masked*code 1" switch to-java
+  expect "a masked gojn is not switched back" "*is masked*code 1" switch to-java --accept-outage
   expect "nor does a removal put a site's unit in the mask's place" "*is masked*code 1" switch uninstall
   inside systemctl unmask $unit
-  inside gojn-switch to-java
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-java --accept-outage
+  inside gojn-switch to-gojn --accept-outage --no-check
   inside tee $etc_unit <packaging/linux/testdata/java.service >/dev/null
   inside gojn-switch uninstall
   expect "a removal finds gojn's unit below one that was put back" "" inside find /usr/local/lib -name "$unit*"
@@ -446,7 +447,7 @@ keeps_state() {
   inside rm -r $etc_unit /usr/lib/systemd/system/$unit.service.d
   inside systemctl mask $unit
   inside gojn-switch install
-  expect "a masked one is refused" "*is masked*code 1" switch to-gojn
+  expect "a masked one is refused" "*is masked*code 1" switch to-gojn --accept-outage
   expect "and stays masked" masked shows LoadState
   inside systemctl unmask $unit
   expect "unmasked, it is there" journalnode start_anew
@@ -463,9 +464,9 @@ elsewhere() {
   javas=$(service_files)
   inside gojn-switch install
   is_javas "an installation leaves a unit in $1 with a drop-in in $2"
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   obeys "switched from that" journalnode
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   is_javas "and it comes back"
   inside systemctl disable --now $unit
   inside rm -rf "$java" "$2/systemd/system/$unit.service.d"
@@ -502,15 +503,15 @@ failing_services() {
   local vendor=/usr/lib/systemd/system/$unit.service
   inside tee $vendor <packaging/linux/testdata/java.service >/dev/null
   inside systemctl enable --now $unit
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   drop_in /etc broken.conf ExecStart= ExecStart=/bin/false Restart=no
   inside systemctl restart $unit 2>/dev/null || true
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   expect "from a failed gojn the way back starts Java's node" "sleep enabled" node
   inside rm -r /etc/gojn
-  inside gojn-switch to-gojn --no-check
+  inside gojn-switch to-gojn --accept-outage --no-check
   inside sed -i 's|^ExecStart=.*|Type=notify\nExecStart=/bin/false|' $vendor
-  expect "it says if that does not start" "*does not start*code 1" switch to-java
+  expect "it says if that does not start" "*does not start*code 1" switch to-java --accept-outage
   inside systemctl disable $unit
   inside rm $vendor
 }
@@ -522,15 +523,15 @@ init_script() {
   inside /etc/init.d/$unit start # behind systemd's back
   javas=$(service_files)
   expect "an installation leaves an init script" "*stays as it is*" switch install
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   is_gojns "gojn takes its place"
   expect "its node is stopped" "" inside pidof sleep
   restart_machine
   await "also after a reboot" "journalnode enabled" node
   expect "which does not start Java's" "" inside pidof sleep
-  inside gojn-switch to-java
+  inside gojn-switch to-java --accept-outage
   expect "the script runs again" "active running $javas" echo "$(sysd_state) $(service_files)"
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   wiped_journal /data/1/journal/below/ns1/current
   inside rm -r /etc/gojn/java # as if gojn had been installed before the Java service
   expect "a removal beside a withheld vote" "*does not vote*stopped and disabled*code 0" switch uninstall
@@ -538,10 +539,10 @@ init_script() {
   inside rm -r /data/1/journal/below/ns1
   inside systemctl enable $unit
   inside systemctl start $unit
-  inside gojn-switch to-gojn
+  inside gojn-switch to-gojn --accept-outage
   inside rm /etc/init.d/$unit
   inside update-rc.d $unit remove
-  expect "without Java's service there is no way back" "*install its package first*code 1" switch to-java
+  expect "without Java's service there is no way back" "*install its package first*code 1" switch to-java --accept-outage
   is_gojns "and gojn goes on"
 }
 

@@ -8,6 +8,7 @@
   gather_facts: false # A lost host is never contacted.
   tasks:
     - name: Follow the command
+      environment: "{{ gojn_exports }}"
       ansible.builtin.import_role:
         name: gojn
         tasks_from: change

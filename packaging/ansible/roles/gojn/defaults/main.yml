@@ -1,10 +1,10 @@
 ---
-# docs/ansible.md describes these variables. The names of units and directories are those of TDP.
+# docs/ansible.md describes these variables. The names of the units are those of TDP.
 gojn_journalnode_unit: hadoop-hdfs-journalnode
 gojn_namenode_unit: hadoop-hdfs-namenode
 gojn_zkfc_unit: hadoop-hdfs-zkfc
-gojn_journalnode_conf_dir: /etc/hadoop/conf.jn
-gojn_namenode_conf_dir: /etc/hadoop/conf.nn
+gojn_journalnode_conf_dir: ""
+gojn_namenode_conf_dir: ""
 
 gojn_superuser: hdfs
 gojn_principal: ""

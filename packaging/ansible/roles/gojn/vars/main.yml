@@ -1,5 +1,5 @@
 ---
-# This begins each command. A ticket of its own leaves root's tickets alone, and cannot expire during a long run.
+# A ticket of its own leaves root's tickets alone, and cannot expire during a long run.
 gojn_login: |
   {% if gojn_principal %}
   tickets=$(mktemp) || exit 2
@@ -9,12 +9,26 @@ gojn_login: |
   {% else %}
   export HADOOP_USER_NAME={{ gojn_superuser | quote }}
   {% endif %}
-gojn_node_environment: "{{ gojn_environment | combine({'HADOOP_CONF_DIR': gojn_journalnode_conf_dir}) }}"
 
-# Ansible repeats this short wait, because a command on a host outlives a run that is killed.
-gojn_await_quorum: journalnode safe-to-restart --wait --roll --max-wait 15s
-gojn_await_retries: "{{ gojn_wait_minutes | int * 4 }}"
-gojn_was_running: "{{ 'running' in gojn_due.stderr_lines }}"
+# The functions travel in the environment, because Ansible prints the whole command after a failure.
+gojn_exports:
+  GOJN_FUNCTIONS: "{{ lookup('ansible.builtin.file', 'functions.sh') }}"
+gojn_functions: eval "$GOJN_FUNCTIONS" && unset GOJN_FUNCTIONS
+gojn_find_conf_dir:
+  journalnode: conf_dir {{ gojn_journalnode_unit | quote }} journalnode {{ gojn_journalnode_conf_dir | quote }}
+  namenode: conf_dir {{ gojn_namenode_unit | quote }} namenode {{ gojn_namenode_conf_dir | quote }}
+
+# This begins each command.
+gojn_prepare: |
+  {{ gojn_functions }}
+  HADOOP_CONF_DIR=$({{ gojn_find_conf_dir[gojn_role | default('journalnode')] }}) || exit 2
+  export HADOOP_CONF_DIR
+  {{ gojn_login }}
+
+gojn_ask: >-
+  journalnode change-nodes --json --from {{ gojn_from | join(',') | quote }} --to {{ gojn_to | join(',') | quote }}
+  --lost {{ gojn_lost | join(',') | quote }}
+gojn_advice: "{{ gojn_answer.stdout | from_json }}"
 
 # These are the inventory's hosts for gojn_daemon_host, a name from the site files. Either name may lack its domain.
 gojn_daemon_name: "{{ gojn_inventory_names[gojn_daemon_host] | default(gojn_daemon_host) }}"
