@@ -90,7 +90,7 @@ func (j PageJournal) hasLastingGap(h health.Journal) bool {
 		return true
 	}
 	precedesOpen := gap == newest-1 && j.Segments[newest].State == InProgress
-	return h.Sync.MissingSegments+h.Sync.WaitingSegments == 0 && !h.RoundIsPending(precedesOpen)
+	return h.Sync.MissingSegments+h.Sync.WaitingSegments == 0 && !h.RoundIsPending(precedesOpen, time.Now())
 }
 
 // quorumWarning returns a warning if so many peers are unavailable that the journal has no node to spare or has lost

@@ -28,6 +28,7 @@ import (
 const (
 	ruleAdviceRuns     = "no command that status names refuses"
 	ruleAdviceRecovers = "an operator who types what status says gets an active NameNode"
+	ruleAdviceMovesOn  = "status does not repeat advice that has changed nothing"
 	ruleNoFalseLoss    = "status speaks of lost edits only if some may be"
 )
 
@@ -37,16 +38,20 @@ var errLossReported = errors.New("the operator is told of lost edits")
 // errNeedsSocket ends an outage when the remedy is allow-gap, because simulated nodes have no local socket.
 var errNeedsSocket = errors.New("the operator is told to allow a gap")
 
+// errSkipsRest means that a step has told the operator to run status again.
+var errSkipsRest = errors.New("the operator skips the rest")
+
 // followAdvice runs the commands that status recommends and answers its questions until the active NameNode can rely on
-// every node. It then confirms the recovery with a write and a roll. Between two runs of status, the operator may follow
+// every node that can return. It then confirms the recovery with a write and a roll. Between two runs of status, the operator may follow
 // other texts.
 func (o *outage) followAdvice() string {
 	var s status.Status
 	o.beginListening()
+	repeats := 0
 	for round := 0; round < 16+4*o.size && !o.failed(); round++ {
 		o.letDaemonsAct()
 		o.followHearsay()
-		previous := s.Lines()
+		previous := describeStatus(s)
 		var err error
 		if s, err = o.status(true); err != nil {
 			o.fail(ruleAdviceRuns, "status: %v", err)
@@ -55,7 +60,17 @@ func (o *outage) followAdvice() string {
 		for _, n := range s.Nodes {
 			o.trace("    %s: %v", n.Address, n.Faults)
 		}
-		if a := o.newestWriter(); len(s.Causes) == 0 && s.Dependable() == o.size && a != nil {
+		if repeats++; describeStatus(s) != previous {
+			repeats = 0
+		}
+		if repeats > maxRepeats {
+			o.fail(ruleAdviceMovesOn, "%s", previous)
+		}
+		usable := o.size
+		if o.staysDown != nil {
+			usable--
+		}
+		if a := o.newestWriter(); len(s.Causes) == 0 && s.Dependable() == usable && usable >= s.Majority && a != nil {
 			if o.finishOn(a.nameNode.id, history.Write) == done && o.finishOn(a.nameNode.id, history.Roll) == done {
 				o.checkFiles()
 				o.count("outage: ends with an active NameNode")
@@ -63,7 +78,7 @@ func (o *outage) followAdvice() string {
 			}
 		}
 		o.follows(fmt.Sprintf("status: %q, next %v", s.Causes, s.Lines()))
-		switch err = o.followStatus(s, slices.Equal(previous, s.Lines())); {
+		switch err = o.followStatus(s, repeats > 0); {
 		case errors.Is(err, errNeedsSocket):
 			o.count("outage: ends with allow-gap")
 			return err.Error()
@@ -83,16 +98,32 @@ func (o *outage) followAdvice() string {
 	return "not active"
 }
 
-// followStatus runs the steps of status and answers its question. If the same advice has come back because a node stays
-// down, the operator first starts a NameNode unless status forbids that, and then replaces the node's machine.
-func (o *outage) followStatus(s status.Status, repeated bool) error {
-	if n := o.staysDown; n != nil && repeated {
-		if causes := strings.Join(s.Causes, "\n"); strings.Contains(causes, "no NameNode is") && !strings.Contains(causes, "Do not start") {
-			o.startAnyNameNode()
+// maxRepeats is how often status may repeat itself. One section of the manual has three answers, which are tried in turn.
+const maxRepeats = 3
+
+// describeStatus returns what status has found and advised.
+func describeStatus(s status.Status) string {
+	var problems []string
+	for _, n := range s.Nodes {
+		for _, f := range n.Faults { // The texts contain epochs, which each failed election raises.
+			problems = append(problems, n.Address+" "+string(f.Kind))
 		}
+	}
+	return fmt.Sprintf("%q, %q, next %v", s.Causes, problems, s.Lines())
+}
+
+// followStatus runs the steps of status and answers its question. If the same advice has come back, the operator replaces the
+// machine of a node that stays down, but only if no majority is ready without it or edits are in doubt.
+func (o *outage) followStatus(s status.Status, repeated bool) error {
+	if n := o.staysDown; n != nil && repeated && (s.Ready() < s.Majority || s.EndangersEdits() || s.Has(diagnose.Formatted)) {
 		o.trace(" the operator replaces the machine of %s", history.Host(n.id))
-		o.staysDown = nil
+		o.staysDown, o.gone[n.id] = nil, false
 		n.loseDisk()
+		n.start()
+		return nil
+	}
+	if a := o.newestWriter(); a != nil && repeated && !s.EndangersEdits() { // Without a majority it aborts at a client's next edit.
+		o.finishOn(a.nameNode.id, history.Write)
 	}
 	if repeated && s.Question == nil && s.Has(diagnose.NoActive) && o.aborted != nil && o.firstLost() > 0 {
 		return errLossReported // The step says to look up the NameNode's error, which is a gap.
@@ -100,7 +131,9 @@ func (o *outage) followStatus(s status.Status, repeated bool) error {
 	if s.Question != nil && s.Question.Section == remedy.NotFormatted { // Its steps refuse, because the NameNodes are formatted.
 		return errLossReported
 	}
-	if err := o.executeAll(s.Next); err != nil || s.Question == nil {
+	if err := o.executeAll(s.Next); errors.Is(err, errSkipsRest) {
+		return nil
+	} else if err != nil || s.Question == nil {
 		return err
 	}
 	return o.answerQuestion(s)
@@ -143,7 +176,10 @@ func (o *outage) firstLost() int64 {
 	return 0
 }
 
-var hostInText = regexp.MustCompile(`10\.0\.0\.(\d+)`)
+var (
+	hostInText = regexp.MustCompile(`10\.0\.0\.(\d+)`)
+	asOwner    = regexp.MustCompile(`^\$\(.*runuser.*\) `)
+)
 
 // hostsIn returns the hosts whose addresses appear in text, or the operator's host if there are none.
 func hostsIn(text string) []int {
@@ -171,6 +207,10 @@ func (o *outage) executeAll(steps []remedy.Step) error {
 				o.letDaemonsAct()
 			}
 		}
+		hasStarted := func(host int) bool { return o.nodes[host].running() != nil }
+		if strings.Contains(steps[0].Note, "If it starts, skip the rest") && slices.ContainsFunc(hostsIn(steps[0].On), hasStarted) {
+			return errSkipsRest
+		}
 		steps = steps[count:]
 	}
 	return nil
@@ -183,9 +223,7 @@ func (o *outage) executeOn(host int, step remedy.Step) error {
 		}
 		step.Command = rest
 	}
-	if words := strings.SplitN(step.Command, " ", 3); words[0] == "as_owner" { // Simulated disks have no owners.
-		step.Command = words[2]
-	}
+	step.Command = asOwner.ReplaceAllString(step.Command, "") // Simulated disks have no owners.
 	words := strings.Fields(step.Command)
 	o.count("outage: types " + strings.Join(slices.DeleteFunc(slices.Clone(words), regexp.MustCompile(`\d|'`).MatchString), " "))
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
@@ -286,7 +324,7 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		}
 		n.disk.fix() // Only join reports this full disk, since a node does not measure space for a journal it lacks.
 	case is("journalnode fsck --repair"):
-		report, err := o.runRepair(n, fsck.Repair{})
+		report, err := o.runRepair(n, fsck.Repair{ZKFCsStopped: strings.Contains(step.Note, diagnose.ConfirmZKFCs) && o.canConfirm()})
 		// If several nodes are broken, every repair but the last does what it can and then reports that it cannot query
 		// the other nodes. That is not a failure.
 		if refusal := refusals(report); refusal != "" && len(report.Plan) == 0 {
@@ -361,6 +399,7 @@ func (o *outage) repairWhileStopped(n *node, repair fsck.Repair) {
 		return
 	}
 	n.crash(history.Stop)
+	repair.ZKFCsStopped = o.canConfirm()
 	_, _ = o.runRepair(n, repair) // The next run of status shows what is left.
 	n.start()
 	time.Sleep(time.Second)
@@ -378,6 +417,7 @@ func (o *outage) runAllowVote(n *node, acceptLoss bool) error {
 	request := allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "it was advised", AcceptLoss: acceptLoss}
 	request.Dial = (&process{net: o.net, host: n.id}).dial
 	request.Cluster = c
+	request.ZKFCsStopped = o.canConfirm()
 	result, err := allowvote.Grant(c.Settings, request, slog.New(slog.DiscardHandler))
 	if err != nil {
 		result = err.Error()

@@ -28,7 +28,7 @@ func (o *outage) answerQuestion(s status.Status) error {
 	o.count("outage: answers " + string(section))
 	o.asked[section]++
 	switch section {
-	case remedy.StopNode, remedy.HiddenZKFC:
+	case remedy.StopNode:
 		o.stopZKFCsAndNameNodes()
 	case remedy.RestartNameNode, remedy.HighPromise:
 		if !s.HasWriter() {
@@ -198,7 +198,7 @@ func findingOf(s status.Status, cause diagnose.Cause) diagnose.Finding {
 func (o *outage) withNodesStopped(text, command string) error {
 	steps := []remedy.Step{{On: text, Command: "systemctl stop " + fault.Unit}}
 	if command != "" {
-		steps = append(steps, remedy.Step{On: text, Command: command})
+		steps = append(steps, remedy.Step{On: text, Command: command, Note: diagnose.ConfirmZKFCs})
 	}
 	return o.executeAll(append(steps, remedy.Step{On: text, Command: "systemctl start " + fault.Unit}))
 }

@@ -68,12 +68,14 @@ func TestChangesWithGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 	began, total := time.Now(), newReport()
-	runSeeds(t.Context(), self, firstChangeSeed+*firstSeed, *changes, func(f seedResult) bool {
+	record := func(f seedResult) bool {
 		if total.add(f); f.Rule != "" {
 			t.Errorf("-run TestHistories -sim.trace -sim.seed=%d: %s: %s: %s", f.Seed, kindOfSeed(f.Seed).name, f.Rule, f.Why)
 		}
 		return *keepGoing || f.Rule == ""
-	})
+	}
+	runSeeds(t.Context(), self, firstChangeSeed+*firstSeed, *changes, record)
+	runSeeds(t.Context(), self, firstChangeSeed+660, 1, record) // A reversed change leaves the abandoned list in the nodes' files.
 	t.Log(total.text(time.Since(began)))
 	for _, kind := range kindsOfChange {
 		if total.counts["change: finishes "+kind.name] == 0 && !t.Failed() && *changes >= len(kindsOfChange) {

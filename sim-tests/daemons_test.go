@@ -28,6 +28,8 @@ const zkfcPort = 8019
 type daemons struct {
 	// automatic is set if the site uses ZKFCs, and hidden if a firewall hides their port from the commands.
 	automatic, hidden bool
+	// rejected is set if a firewall rejects connections to that port, and undeclared if only the NameNodes' files mention the ZKFCs.
+	rejected, undeclared bool
 	// restarts is set if systemd restarts a NameNode that has aborted.
 	restarts bool
 
@@ -57,6 +59,9 @@ func (o *outage) startZKFCs() {
 }
 
 func (o *outage) stopZKFCs() { clear(o.zkfc[:]) }
+
+// canConfirm reports whether the operator, who does not lie, may pass --zkfcs-stopped.
+func (o *outage) canConfirm() bool { return !slices.Contains(o.zkfc[:], true) }
 
 // letDaemonsAct lets systemd restart the NameNodes, and the ZKFCs elect one. The NameNode that was active last is elected last.
 func (o *outage) letDaemonsAct() {
@@ -162,7 +167,7 @@ func (o *outage) openCluster(n *node) (*admin.Cluster, error) {
 	}
 	define("dfs.nameservices", jid)
 	define("dfs.ha.namenodes.ns", strings.Join(names, ","))
-	define("dfs.ha.automatic-failover.enabled", o.automatic)
+	define("dfs.ha.automatic-failover.enabled", o.automatic && !o.undeclared)
 	options.Conf.Defines = append(options.Conf.Defines, o.defines...)
 	return admin.Open(o.ctx, options)
 }
@@ -171,7 +176,7 @@ func (o *outage) openCluster(n *node) (*admin.Cluster, error) {
 func (o *outage) publish(n *nameNode) {
 	p := &process{net: o.net, host: n.host()}
 	o.published = append(o.published, p.kill)
-	if o.zkfc[n.id] {
+	if o.zkfc[n.id] && !o.rejected {
 		_, _ = p.listen("tcp", address(p.host, zkfcPort).String()) // The addresses are valid.
 	}
 	image := o.ledger.imageTxID()

@@ -127,8 +127,7 @@ func (o *outage) runDisaster() string {
 		loss.do(o, n)
 	}
 	if older.name == "a node stays down" {
-		o.staysDown = nodes[o.random.IntN(o.size)]
-		o.staysDown.crash(history.Kill)
+		o.loseHost(nodes[o.random.IntN(o.size)])
 	}
 	o.net.heal(nil)
 	for _, n := range nodes {

@@ -410,7 +410,8 @@ func (r *repairOperator) run(n *node) (fsck.Report, error) {
 		}
 		return nil
 	})
-	o := fsck.Repair{Cluster: c, WentBack: r.reverted[n], Progress: func(int, int) {}, Show: func(fsck.Report) { planned = true }}
+	o := fsck.Repair{Cluster: c, WentBack: r.reverted[n], ZKFCsStopped: true,
+		Progress: func(int, int) {}, Show: func(fsck.Report) { planned = true }}
 	report, err := o.Directory(r.ctx, journalDir)
 	r.trace(" fsck --repair on %s: %v %+v", history.Host(n.id), err, report)
 	if r.cutAt, r.tmpFull = 0, false; cut {

@@ -421,7 +421,7 @@ func (w *world) allowVote(n *node) error {
 // grantVote runs the equivalent of journalnode allow-vote on the stopped node n.
 func (w *world) grantVote(n *node) error {
 	settings, _ := settingsOf(w.conf(n.id))
-	request := allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "the manual says so",
+	request := allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "the manual says so", ZKFCsStopped: true,
 		Dial: (&process{net: w.net, host: n.id}).dial}
 	_, err := allowvote.Grant(settings, request, slog.New(slog.DiscardHandler))
 	if err != nil {

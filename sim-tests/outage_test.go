@@ -63,7 +63,7 @@ type outage struct {
 	*repairOperator
 	daemons
 	hearsay
-	// staysDown is a node whose machine is lost, until the operator replaces it. It may be nil.
+	// staysDown is a node that never starts again. The operator replaces its machine only if HDFS cannot work without it. It may be nil.
 	staysDown *node
 	// asked counts the questions of status by their section of the manual.
 	asked map[remedy.Section]int
@@ -105,6 +105,13 @@ var incidents = []incident{
 			time.Sleep(25 * time.Second)
 		}
 	}},
+	{"a host never returns", func(o *outage, n *node) {
+		o.loseHost(n)
+		if other := o.nodes[o.random.IntN(o.size)]; other != n { // The NameNode may then abort.
+			other.crash(history.Stop)
+			other.start()
+		}
+	}},
 	{"a format by mistake", func(o *outage, _ *node) {
 		wrong := o.namespace()
 		wrong.StorageInfo.NamespceID = new(1000 + o.random.Uint32N(1<<30))
@@ -114,12 +121,22 @@ var incidents = []incident{
 	}},
 }
 
+// loseHost kills a node for good. Its machine may be dead too.
+func (o *outage) loseHost(n *node) {
+	if o.staysDown == nil {
+		o.staysDown = n
+		n.crash(history.Kill)
+		o.gone[n.id] = o.random.IntN(2) == 0
+	}
+}
+
 // runOutage runs the operator's recovery at the end of a history and returns its outcome. A third of the seeds start
 // from the state that the history left. The others let the cluster recover, and then inflict new incidents or a disaster.
 func (w *world) runOutage(seed uint64) string {
 	o := &outage{repairOperator: &repairOperator{world: w, random: rand.New(rand.NewPCG(seed, 3)), reverted: map[*node]bool{}},
 		asked: map[remedy.Section]int{}}
 	defer o.unpublish()
+	o.rejected, o.undeclared = seed/3%3 == 0, seed/9%3 == 1
 	if seed%3 > 0 || w.unfinished != nil || w.oneMissedRollback() {
 		if outcome := w.settle(); outcome != done || !o.allHealthy() {
 			return outcome
@@ -133,7 +150,7 @@ func (w *world) runOutage(seed uint64) string {
 			n := w.nodes[o.random.IntN(w.size)]
 			w.trace("the outage: %s: %s", h.name, history.Host(n.id))
 			w.count("outage: " + h.name)
-			if n.disk.faults().full { // The incident might need to write to the disk.
+			if n.disk.faults().full || o.staysDown != nil { // The incident might need to write to the disk, or start the lost node.
 				continue
 			}
 			if h.do(o, n); strings.HasPrefix(h.name, "a format") {

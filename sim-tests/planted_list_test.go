@@ -370,17 +370,23 @@ var plantedFaults = []plantedFault{
 
 	// What an operator is told
 	{"a wiped node advises allow-vote, and nothing minds the ZKFCs", byOutage(127), []string{
-		"internal/admin/remedy/lastedits.go", "if «FAULT || »!a.HasSeveralCandidates() || (!endangered",
+		"internal/admin/remedy/lastedits.go", "a.mayRestoreMajority(); «FAULT || »!endangered",
 		srcHelp, "«if FAULT { return `run 'journalnode allow-vote --reason TEXT ns'` }\n»\t\treturn \"do as 'journalnode status' says: ",
-		"internal/admin/diagnose/preconditions.go", "case «FAULT, »!votes.mayLackEdits(d.Majority):"}},
-	{"a wiped node advises starting a NameNode", byOutage(67), []string{
+		"internal/admin/diagnose/preconditions.go", "case «FAULT, »!votes.mayLackEdits(d.Majority),"}},
+	{"a wiped node advises allow-vote, and a ZKFC that is not seen counts as stopped", byOutage(127), []string{
+		srcHelp, "«if FAULT { return `run 'journalnode allow-vote --reason TEXT ns'` }\n»\t\treturn \"do as 'journalnode status' says: ",
+		"internal/admin/remedy/lastedits.go", "a.mayRestoreMajority(); «FAULT && !a.seesZKFC() || »!endangered",
+		"internal/admin/diagnose/preconditions.go", "case «!FAULT && »!confirmed:"}},
+	{"status waits for a host that never returns", byOutage(39), []string{
+		"internal/admin/diagnose/nodes.go", "return «!FAULT && »!lacksMajority(d) &&"}},
+	{"a wiped node advises starting a NameNode", byOutage(46), []string{
 		srcHelp, "«if FAULT { return `roll the edits, or start a NameNode` }\n»\t\treturn fault.Roll + \" if a NameNode is active"}},
-	{"fsck advises starting a NameNode", byOutage(67), []string{
+	{"fsck advises starting a NameNode", byOutage(45), []string{
 		"internal/admin/fsck/plan.go", "«if FAULT { p.next = []string{`start a NameNode`} }\n»\t\t\tif err := m.SetPromise(decision.Fence)"}},
 	{"an old gap hides that most nodes may have lost edits", byOutage(10), []string{
 		"internal/admin/diagnose/lastedits.go", "if «FAULT && len(d.holes()) > 0 || »hasTakenOver ||"}},
 	{"status restarts an active NameNode that is ahead", byOutage(58), []string{
-		"internal/admin/diagnose/namenodes.go", "if «FAULT || »!d.HasSeveralCandidates() || findForeignNameNode(d)"}},
+		"internal/admin/diagnose/namenodes.go", "if «FAULT || »!d.hasSeveralCandidates() || findForeignNameNode(d)"}},
 
 	// The guide to changing the set of nodes
 	{"the guide skips a list", byChange(2), []string{

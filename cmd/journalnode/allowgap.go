@@ -15,19 +15,21 @@ func allowGapCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "allow-gap",
 		Usage: "let a NameNode that is ahead of the journal become active, at the risk of losing edits",
-		UsageText: `journalnode allow-gap [--config DIR] [-D key=value]... [-conf FILE]... JOURNAL TXID
+		UsageText: `journalnode allow-gap [--config DIR] [-D key=value]... [-conf FILE]... [--accept-loss] JOURNAL TXID
 
 A JournalNode rejects a NameNode that appears to have applied edits that were discarded by a recovery, a rollback or a format: "Can't start
 a log segment at txid TXID: the log ends at ...". Use this command only if that NameNode's namespace is the correct one, for example after
 the JournalNodes were restored from a snapshot. If the NameNode has missed a rollback or a format, ALL EDITS SINCE THEN ARE LOST.
 
 First run 'journalnode status', which refers to the steps before and after this command. Run the command on each JournalNode host or in
-its container, as root or the node's user, while the node is running. It warns if a NameNode is writing, or if no node has refused TXID.
+its container, as root or the node's user, while the node is running. It refuses unless it can tell that no NameNode is writing.
 
 The permission is for this txid only, and survives failed attempts to become active. It expires when the txid is committed, when a segment
-starts at another txid, at a rollback or format, and when the node stops. The exit code is 0 if the node has the permission, and 2 if not.`,
-		Args:   true,
-		Flags:  configFlags(),
+starts at another txid, at a rollback or format, and when the node stops. The exit code is 0 if the node has the permission, 1 if the
+command refuses, and 2 after an error.`,
+		Args: true,
+		Flags: append(configFlags(), &cli.BoolFlag{Name: "accept-loss",
+			Usage: "allow the gap although another NameNode may be writing: ITS EDITS ARE LOST"}),
 		Action: toolAction(2, allowGap),
 	}
 }
@@ -45,8 +47,13 @@ func allowGap(t *tool) error {
 	if err != nil {
 		return err
 	}
-	for _, warning := range allowvote.DoubtsAboutGap(t.ctx, cluster, storage.TxID(first)) {
+	warning, refusal := allowvote.CheckGap(t.ctx, cluster, storage.TxID(first))
+	if warning != "" {
 		t.notef("warning: %s", warning)
+	}
+	if refusal != nil && !t.Bool("accept-loss") {
+		t.notef("refused: %v", refusal)
+		return errNotOK
 	}
 	if err := allowvote.AllowGap(root, storage.TxID(first)); err != nil {
 		return err

@@ -25,7 +25,7 @@ func allowVoteCommand() *cli.Command {
 		Name:  "allow-vote",
 		Usage: "let a JournalNode that has lost its data take part in failovers again, at the risk of losing edits",
 		UsageText: `journalnode allow-vote [--config DIR] [-D key=value]... [-conf FILE]... [--accept-loss]
-   --reason TEXT JOURNAL
+   [--zkfcs-stopped] --reason TEXT JOURNAL
 
 A JournalNode whose storage directory is new or was wiped has lost its last promised epoch and the edits that it acknowledged, so it does
 not vote: it takes no part in failovers. /health shows this as voteError. This command lets the node vote. Run it on the JournalNode host
@@ -35,15 +35,21 @@ Usually the node votes again as soon as a NameNode starts a log segment on it. Y
 majority. Use it only on the node that 'journalnode status' or 'journalnode change-nodes' names.
 
 The command queries the other JournalNodes in dfs.namenode.shared.edits.dir. It refuses if a NameNode could then become active without
-acknowledged edits, or if it cannot rule that out. If most nodes may have lost edits, it also refuses while a ZKFC is running.`,
+acknowledged edits, or if it cannot rule that out. If most nodes may have lost edits, it also refuses while a ZKFC is running, and needs
+--zkfcs-stopped.`,
 		Args: true,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "accept-loss",
 				Usage: "allow the vote although other nodes are permanently lost: EDITS THAT ONLY THEY HAVE ARE LOST"},
+			zkfcsStoppedFlag(),
 			&cli.StringFlag{Name: "reason",
 				Usage: "record `TEXT` as the reason; the node logs it at each startup until a NameNode has started a segment"}),
 		Action: allowVote,
 	}
+}
+
+func zkfcsStoppedFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "zkfcs-stopped", Usage: "confirm that no ZKFC of this nameservice is running, or that it has none"}
 }
 
 // allowVote runs the allow-vote command and prints its result. Any failure gives exit code 1.
@@ -76,7 +82,8 @@ func grantVote(c *cli.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	request := allowvote.Request{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss"), Cluster: cluster}
+	request := allowvote.Request{FS: vfs.OS(), Root: root, Note: note, Cluster: cluster,
+		AcceptLoss: c.Bool("accept-loss"), ZKFCsStopped: c.Bool("zkfcs-stopped")}
 	return allowvote.Grant(settings, request, logging.NewLogger(c.App.ErrWriter))
 }
 

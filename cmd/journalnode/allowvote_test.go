@@ -62,7 +62,7 @@ func TestAllowVote(t *testing.T) {
 		strings.Contains(output, "--accept-loss") {
 		t.Fatalf("without a list of the nodes: code %d, %q", code, output)
 	}
-	code, output = runAllowVote(t, "--config", conf, "--accept-loss", "--reason=the cluster is new", "ns1")
+	code, output = runAllowVote(t, "--config", conf, "--accept-loss", "--zkfcs-stopped", "--reason=the cluster is new", "ns1")
 	if code != 0 || !strings.Contains(output, "failovers from now on") || !strings.Contains(output, "the cluster is new") ||
 		!strings.Contains(output, "without other nodes: edits that were acknowledged only by those nodes are then lost") {
 		t.Fatalf("code %d, %q", code, output)
@@ -142,7 +142,7 @@ func (m *member) stop() { stopNode(m.t, m.process) }
 func (m *member) allowVoteOffline(args ...string) (code int, output string) {
 	m.t.Helper()
 	m.stop()
-	code, output = runAllowVote(m.t, append([]string{"--config", m.conf, "--reason", "from one node to three", "ns1"}, args...)...)
+	code, output = runAllowVote(m.t, append([]string{"--config", m.conf, "--zkfcs-stopped", "--reason", "from one node to three", "ns1"}, args...)...)
 	m.start()
 	m.t.Logf("%s: code %d, %s", m.rpc, code, output)
 	return code, output

@@ -29,7 +29,7 @@ func fsckCommand() *cli.Command {
 		Name:  "fsck",
 		Usage: "check and repair the journal on all nodes, or in one node's directory",
 		UsageText: `journalnode fsck [--repair] [--journal NAME]... [--json] [--config DIR]
-journalnode fsck [--repair [--dry-run] [--from PATH]... [--went-back]
+journalnode fsck [--repair [--dry-run] [--from PATH]... [--went-back] [--zkfcs-stopped]
    [--accept-loss [--history-of NODE]]] [--journal NAME]... DIRECTORY
 
 The command reads each finalized segment from each node, and checks ranges, checksums and epochs. It reports each faulty node and the
@@ -52,13 +52,13 @@ The exit code is 0 if nothing is wrong or everything was repaired, 1 if a fault 
 			&cli.BoolFlag{Name: "accept-loss", Usage: "repair even if some edits are in no reachable copy: EDITS MAY BE LOST"},
 			&cli.StringFlag{Name: "history-of",
 				Usage: "if the nodes' edit logs have diverged, keep that of `NODE` and discard the conflicting edits"},
-			targetConfigFlag(), preferBackupFlag(), maxWaitFlag(3*time.Minute)),
+			zkfcsStoppedFlag(), targetConfigFlag(), preferBackupFlag(), maxWaitFlag(3*time.Minute)),
 		Action: toolAction(1, withDefaultConf(runFsck)),
 	}
 }
 
 func runFsck(t *tool) error {
-	for _, flag := range []string{"dry-run", "from", "prefer-backup", "went-back", "accept-loss", "history-of"} {
+	for _, flag := range []string{"dry-run", "from", "prefer-backup", "went-back", "zkfcs-stopped", "accept-loss", "history-of"} {
 		if t.IsSet(flag) && (!t.Bool("repair") || len(t.positional) == 0) {
 			return fmt.Errorf("--%s needs --repair and the directory of a stopped node", flag)
 		}
@@ -115,14 +115,15 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		}
 	}
 	repair := fsck.Repair{
-		Cluster:    cluster,
-		DryRun:     t.Bool("dry-run"),
-		AcceptLoss: t.Bool("accept-loss"),
-		WentBack:   t.Bool("went-back"),
-		HistoryOf:  t.String("history-of"),
-		Progress:   t.progress("segments"),
-		Show:       func(r fsck.Report) { printPlan(t, r) },
-		Warn:       func(text string) { t.notef("warning: %s", text) },
+		Cluster:      cluster,
+		DryRun:       t.Bool("dry-run"),
+		AcceptLoss:   t.Bool("accept-loss"),
+		WentBack:     t.Bool("went-back"),
+		ZKFCsStopped: t.Bool("zkfcs-stopped"),
+		HistoryOf:    t.String("history-of"),
+		Progress:     t.progress("segments"),
+		Show:         func(r fsck.Report) { printPlan(t, r) },
+		Warn:         func(text string) { t.notef("warning: %s", text) },
 	}
 	for _, path := range t.StringSlice("from") {
 		source, err := openRepairSource(t, path, roots[0])

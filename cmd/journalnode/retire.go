@@ -40,13 +40,17 @@ func retireJournal(t *tool) error {
 	if openErr != nil {
 		return openErr
 	}
-	if err := cluster.CheckAbandoned(t.ctx, cluster.Journals[0]); err != nil {
+	unchecked, err := cluster.CheckAbandoned(t.ctx, cluster.Journals[0])
+	if err != nil {
 		t.linef("%s: refused: %v", jid, err)
 		return errNotOK
+	}
+	for _, fact := range unchecked {
+		t.linef("%s: could not check %s", jid, fact)
 	}
 	if err := storage.MarkRetired(storage.ViewOf(vfs.OS(), root)); err != nil {
 		return err
 	}
-	t.linef("%s: marked as retired; its files stay in %s", jid, root)
+	t.linef("%s: marked as retired; its files stay in %s. safe-to-restart skips it once each gojn node has this mark", jid, root)
 	return nil
 }

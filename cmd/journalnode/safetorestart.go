@@ -132,8 +132,8 @@ func printRestartVerdicts(t *tool, list []restart.Verdict) {
 		} else if !r.Safe {
 			t.linef("no: %s: %s", r.Journal, r.Reason)
 		}
-		if r.Needed { // the gojn-switch script matches the prefix "needed:"
-			t.notef("needed: the active NameNode of %s needs %s for its quorum", r.Journal, strings.Join(r.Nodes, " and "))
+		if r.Needed {
+			t.notef("needed: the active NameNode of %s may need %s for its quorum", r.Journal, strings.Join(r.Nodes, " and "))
 		}
 	}
 }

@@ -142,7 +142,8 @@ func (t *tool) cluster() (*admin.Cluster, error) { return t.clusterFor(t.StringS
 func (t *tool) clusterFor(journals []string) (*admin.Cluster, error) {
 	conf, _ := owner.AsNodeUser(t.conf) // Only localCluster depends on the edits directory.
 	o := admin.Options{Conf: conf, Journals: journals, Timeout: t.Duration("timeout"), Unnamed: true,
-		OnlyLocal: t.Bool("after-start"), Note: func(text string) { t.notef("%s", text) }}
+		OnlyLocal: t.Bool("after-start"), StopsNodes: t.Command.Name == "safe-to-restart" && !t.Bool("after-start"),
+		Note: func(text string) { t.notef("%s", text) }}
 	if o.Timeout <= 0 {
 		return nil, errors.New("--timeout must be above 0, such as 5s")
 	}

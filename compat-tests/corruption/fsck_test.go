@@ -87,7 +87,7 @@ func TestFsck_RepairsQuorum(t *testing.T) {
 		c.Start(c.All()...)
 		fsck(c, nodeset.NodeC, 1, `was reverted.*\n.*DO NOT START A NAMENODE`)
 		repair(c, nodeset.NodeA, 0, "keep this node out of failovers", "--went-back")
-		repair(c, nodeset.NodeB, 0, "take part in failovers again", "--went-back")
+		repair(c, nodeset.NodeB, 0, "take part in failovers again", "--went-back", "--zkfcs-stopped")
 		takeOverWithAllEdits(c)
 
 		c.Roll()

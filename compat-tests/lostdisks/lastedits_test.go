@@ -38,8 +38,16 @@ func obey(o *operator.Operator, text string) {
 	}
 }
 
+// rejectingFirewall returns a command with options that make it look for the ZKFCs at a port that refuses connections.
+func rejectingFirewall(o *operator.Operator, command ...string) []string {
+	for _, n := range o.NameNodes {
+		command = append(command, "-Ddfs.ha.zkfc.port."+hadoop.NameService+"."+n.ID+"=1")
+	}
+	return command
+}
+
 // TestAdvice_AllowVoteBesideZKFC: after two nodes have lost their disks, join does not advise allow-vote, and that command
-// refuses while the ZKFCs run. status has them stopped, and no edit is lost.
+// refuses while the ZKFCs run, even if they seem stopped. status has them stopped, and no edit is lost.
 func TestAdvice_AllowVoteBesideZKFC(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{CI: "3.4.2", Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true, NameNodes: operator.KeepEdits})
@@ -55,6 +63,12 @@ func TestAdvice_AllowVoteBesideZKFC(t *testing.T) {
 		text, code := o.Run(o.Journals[nodeset.NodeC], "allow-vote", "--reason", "join said so", o.JournalID())
 		if code != 1 || !strings.Contains(text, "Stop the ZKFC of nn1 and nn2") || strings.Contains(text, "--accept-loss") {
 			t.Errorf("allow-vote ends with %d:\n%s", code, text)
+		}
+		if code != 0 {
+			text, code = o.Run(o.Journals[nodeset.NodeC], append(rejectingFirewall(o, "allow-vote"), "--reason", "test", o.JournalID())...)
+			if code != 1 || !strings.Contains(text, "--zkfcs-stopped") {
+				t.Errorf("behind a firewall, allow-vote ends with %d:\n%s", code, text)
+			}
 		}
 		if code == 0 { // Show what that costs.
 			_ = o.Standby().Start(ctx)
@@ -92,11 +106,14 @@ func TestAdvice_RepairOfRevertedNodes(t *testing.T) {
 		o.KillNameNodes()
 		o.RevertToSnapshot(o.Journals[1:])
 		repair := func(node int) string {
-			return o.WithNodeStopped(o.Journals[node].RPC, `with_node_stopped journalnode fsck --repair "$JN_DIR/$NS"`)
+			return o.WithNodeStopped(o.Journals[node].RPC, `with_node_stopped journalnode fsck --repair --zkfcs-stopped "$JN_DIR/$NS"`)
 		}
 		repair(nodeset.NodeB)
 		if o.AutomaticFailover() {
 			o.LeaveZKFCsRunning()
+			if text, _ := o.Status(rejectingFirewall(o)...); !strings.Contains(text, "systemctl stop "+remedy.ZKFCUnit) {
+				t.Errorf("behind a firewall, status takes the ZKFCs for stopped:\n%s", text)
+			}
 			if text := repair(nodeset.NodeC); !strings.Contains(text, "Stop the ZKFC of nn1 and nn2") || strings.Contains(text, "The plan") {
 				t.Error("the repair has not refused")
 			}

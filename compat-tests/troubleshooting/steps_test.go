@@ -3,6 +3,7 @@ package troubleshooting
 import (
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -48,6 +49,27 @@ func TestAdvice_OnlyCopy(t *testing.T) {
 		hacluster.RequirePaths(t, ctx, o.Standby(), o.Acknowledged)
 		o.KeepPlaceholders = false
 		o.FollowAdvice()
+	})
+}
+
+// TestAdvice_DeadHost: beside a host that never returns, status leads to an active NameNode after another node's restart has aborted
+// the previous one.
+func TestAdvice_DeadHost(t *testing.T) {
+	operator.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator.Operator) {
+		o.AwaitAll()
+		o.Journals[nodeset.NodeC].Kill()
+		silent := must(net.Listen("tcp", o.Journals[nodeset.NodeC].RPC))(t) // It accepts no connection.
+		defer silent.Close()
+		o.WhileStopped(o.Journals[1:2], func(string) {})
+		o.RequireWriterAborts()
+		o.BeginRepair()
+		o.RunAdviceOnce("no NameNode is active")
+		o.Await("a NameNode is active", func() bool { return o.Active() != nil })
+		o.Writer = o.Active()
+		check(t, o.Write(2))
+		o.RequireAllEdits()
+		o.RunAdviceOnce("systemctl start " + operator.NameNodeService)
+		check(t, o.Standby().WaitState(ctx, "standby"))
 	})
 }
 

@@ -31,6 +31,8 @@ type Options struct {
 	OnlyLocal bool
 	// Unnamed makes Open call FindJournals to discover journals that are missing from the configuration.
 	Unnamed bool
+	// StopsNodes is set if the caller decides whether nodes may stop. FindJournals then also adds a journal that has long been idle.
+	StopsNodes bool
 	// Note, if not nil, is called with a message about each assumption or omission that FindJournals makes.
 	Note func(string)
 	// URLs lists the HTTP addresses of nodes that cannot be queried by RPC and do not serve HTTP on the configured
@@ -56,6 +58,7 @@ type Cluster struct {
 	options          Options
 	configured       []peers.Journal     // all journals listed in the configuration
 	sentNotes        []string            // messages already passed to Options.Note
+	skippedIdle      bool                // FindJournals has left out a journal that only StopsNodes adds
 	missedBySearch   map[peers.Peer]bool // nodes that did not respond to the last search for all journals
 	nameservices     *sync.Map           // the nameservice of each peers.Journal that a NameNode has confirmed
 	ignoredNameNodes []NameNode

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"gojn/internal/base/shell"
 	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
@@ -32,18 +34,22 @@ const (
 type journalActivity struct {
 	open       bool // the node may have a segment open for writing
 	recentEdit bool // the last edit arrived within abandonedAfter, or at an unknown time
+	mayBeGojn  bool
 	// lastEdit and retiredAt are zero if the node reports no such time.
 	lastEdit, retiredAt time.Time
 }
 
-// isRetired reports whether a node has marked the journal as retired, and no node has received an edit since.
+// isRetired reports whether each gojn node has marked the journal as retired, and no node has received an edit since. One mark is not
+// enough, because retire cannot tell an idle NameNode that the site files do not name from one that is gone.
 func isRetired(nodes map[peers.Peer]journalActivity) bool {
-	var times []time.Time
+	var edits, marks []time.Time
 	for _, n := range nodes {
-		times = append(times, n.lastEdit)
+		edits = append(edits, n.lastEdit)
+		if n.mayBeGojn {
+			marks = append(marks, n.retiredAt)
+		}
 	}
-	lastEdit := slices.MaxFunc(times, time.Time.Compare)
-	return slices.ContainsFunc(slices.Collect(maps.Values(nodes)), func(n journalActivity) bool { return n.retiredAt.After(lastEdit) })
+	return len(marks) > 0 && slices.MinFunc(marks, time.Time.Compare).After(slices.MaxFunc(edits, time.Time.Compare))
 }
 
 // FindJournals queries the nodes for journals that are missing from the configuration. It adds such a journal to
@@ -59,19 +65,20 @@ func (c *Cluster) FindJournalsOnAllNodes(ctx context.Context) {
 	c.findJournals(ctx, c.options.Timeout, c.options.Timeout)
 }
 
-// WithAllJournals returns a Cluster that is not limited by Options.Journals. The error reports invalid keys, which may
+// WithAllJournals returns a Cluster with each journal that stopping a node could affect. The error reports invalid keys, which may
 // hide a journal.
 func (c *Cluster) WithAllJournals(ctx context.Context) (*Cluster, error) {
 	all := *c
 	all.Journals = slices.Clone(c.Journals)
 	all.options.Journals = nil
 	all.options.Note = nil
+	all.options.StopsNodes = true
 	for _, j := range c.configured {
 		if !hasJournal(all.Journals, j.ID) {
 			all.Journals = append(all.Journals, j)
 		}
 	}
-	if len(c.options.Journals) > 0 {
+	if len(c.options.Journals) > 0 || c.skippedIdle {
 		all.FindJournals(ctx)
 	}
 	_, errs := c.peers.Journals()
@@ -89,23 +96,23 @@ func (c *Cluster) findJournals(ctx context.Context, limit, stragglers time.Durat
 	if len(wanted) > 0 && !slices.ContainsFunc(wanted, isMissing) {
 		return
 	}
-	mayBeRolling := c.addDiscoveredJournals(ctx, limit, stragglers)
+	mayBeRolling := c.addDiscoveredJournals(ctx, limit, stragglers, true)
 	if !mayBeRolling {
 		return
 	}
 	if err := Sleep(ctx, PollInterval); err != nil {
 		return
 	}
-	c.addDiscoveredJournals(ctx, limit, stragglers)
+	c.addDiscoveredJournals(ctx, limit, stragglers, false)
 }
 
 func hasJournal(list []peers.Journal, jid string) bool {
 	return slices.ContainsFunc(list, func(j peers.Journal) bool { return j.ID == jid })
 }
 
-// addDiscoveredJournals queries the nodes once and adds the journals that qualify to c.Journals. It reports whether it
+// addDiscoveredJournals queries the nodes once and adds the journals that qualify to c.Journals. If mayRetry is set, it reports whether it
 // skipped a journal that has recent edits but no open segment, and so may be in the middle of a roll.
-func (c *Cluster) addDiscoveredJournals(ctx context.Context, limit, stragglers time.Duration) (mayBeRolling bool) {
+func (c *Cluster) addDiscoveredJournals(ctx context.Context, limit, stragglers time.Duration, mayRetry bool) (mayBeRolling bool) {
 	nodes := map[peers.Journal][]peers.Peer{}
 	for _, j := range c.configured {
 		nodes[j], _ = c.peers.All(ctx, j) // polling the journal reports the same error
@@ -126,19 +133,34 @@ func (c *Cluster) addDiscoveredJournals(ctx context.Context, limit, stragglers t
 			!slices.ContainsFunc(c.configured, func(j peers.Journal) bool { return j.Nameservice == jid })
 		switch {
 		case !wanted && isRetired(seen[jid]):
-		case wanted || isNameservice || (open && recent):
+			c.noteSkipped(jid, "each gojn node that responds has marked it as retired")
+		case wanted || isNameservice || (open && (recent || c.options.StopsNodes)):
+			if !wanted && !isNameservice && !recent {
+				c.note("journal %s has had no edit for an hour, but its NameNode may only be idle. If it is gone, run %s on each gojn node",
+					jid, shell.Cite("journalnode retire "+shell.Quote(jid)))
+			}
 			bestMatch := slices.MaxFunc(c.configured, func(a, b peers.Journal) int {
 				return countReporting(nodes[a], seen[jid]) - countReporting(nodes[b], seen[jid])
 			})
 			c.addJournalLike(jid, isNameservice, bestMatch)
 		case open:
+			c.skippedIdle = true
 			c.note("journal %s is skipped: it is not in the site files, and has had no edit for an hour. "+
 				"If it is in use, select it with --journal", jid)
-		case recent:
+		case recent && mayRetry:
 			mayBeRolling = true
+		default:
+			c.noteSkipped(jid, "no node has a segment of it open, so no NameNode is writing to it")
 		}
 	}
 	return mayBeRolling
+}
+
+// noteSkipped names a journal that a decision to stop nodes leaves out.
+func (c *Cluster) noteSkipped(jid, reason string) {
+	if c.options.StopsNodes {
+		c.note("journal %s is skipped: it is not in the site files, and %s", jid, reason)
+	}
 }
 
 func countReporting(nodes []peers.Peer, seen map[peers.Peer]journalActivity) (count int) {
@@ -282,7 +304,7 @@ func (c *Cluster) fillActivity(ctx context.Context, client servlet.Client, peer 
 	if err := client.Beans(ctx, "Journal-*", &beans); err != nil {
 		return err
 	}
-	reported, _, errHealth := client.Health(ctx) // the Java JournalNode has no /health
+	reported, status, errHealth := client.Health(ctx) // the Java JournalNode has no /health
 	mayBeOpen := func(jid string) bool {
 		if errHealth == nil {
 			return slices.ContainsFunc(reported.Journals, func(j health.Journal) bool { return j.JournalID == jid && j.Writing })
@@ -305,10 +327,12 @@ func (c *Cluster) fillActivity(ctx context.Context, client servlet.Client, peer 
 			found[jid] = activity
 		}
 	}
-	for _, j := range reported.Journals {
-		if _, unnamed := found[j.JournalID]; unnamed && !j.RetiredAt.IsZero() {
-			found[j.JournalID] = journalActivity{retiredAt: j.RetiredAt}
+	for jid, activity := range found {
+		activity.mayBeGojn = status != http.StatusNotFound
+		if i := slices.IndexFunc(reported.Journals, func(j health.Journal) bool { return j.JournalID == jid }); i >= 0 {
+			activity.retiredAt = reported.Journals[i].RetiredAt
 		}
+		found[jid] = activity
 	}
 	return ctx.Err()
 }

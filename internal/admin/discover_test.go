@@ -125,23 +125,26 @@ func recordNotes(c *Cluster) *[]string {
 func TestSearchAddsJournalsInUse(t *testing.T) {
 	for name, test := range map[string]struct {
 		age            time.Duration
-		closed         bool
+		closed, stops  bool
 		keys, selected []string
 		added          bool
 		notes          int
 	}{
-		"being written":       {age: time.Hour - time.Second, added: true, notes: 1},
-		"abandoned":           {age: time.Hour, notes: 1},
-		"no open segment":     {closed: true},
-		"selected":            {closed: true, selected: []string{"ns2"}, added: true, notes: 1},
-		"another is selected": {selected: []string{"ns3"}},
-		"a nameservice":       {closed: true, keys: []string{"dfs.nameservices", "ns1,ns2"}, added: true, notes: 1},
+		"being written":           {age: time.Hour - time.Second, added: true, notes: 1},
+		"abandoned":               {age: time.Hour, notes: 1},
+		"idle before a restart":   {age: time.Hour, stops: true, added: true, notes: 2},
+		"closed before a restart": {closed: true, stops: true, notes: 1},
+		"no open segment":         {closed: true},
+		"selected":                {closed: true, selected: []string{"ns2"}, added: true, notes: 1},
+		"another is selected":     {selected: []string{"ns3"}},
+		"a nameservice":           {closed: true, keys: []string{"dfs.nameservices", "ns1,ns2"}, added: true, notes: 1},
 	} {
 		runWithFakeClock(t, name, func(t *testing.T) {
 			n := nodeWithNS2(test.age)
 			n.health.Writing = !test.closed
 			c := fakeCluster{nodes: []*fakeNode{n}, noRPC: true, keys: test.keys}.open(t)
 			c.options.Journals = test.selected
+			c.options.StopsNodes = test.stops
 			notes := recordNotes(c)
 			for range 2 {
 				c.FindJournals(t.Context())

@@ -42,10 +42,10 @@ const (
 // A ZKFCState is what a connection to a ZKFC's port has shown. It is empty if the port was not probed.
 type ZKFCState string
 
-// The states of a ZKFC.
+// The states of a ZKFC. None of them proves that it is stopped.
 const (
 	ZKFCRunning ZKFCState = "running" // the port accepts connections
-	ZKFCStopped ZKFCState = "stopped" // the port refuses connections
+	ZKFCRefuses ZKFCState = "refuses" // the port refuses connections, as it also does behind a firewall that rejects them
 	ZKFCHidden  ZKFCState = "hidden"  // the port cannot be reached, as behind a firewall or on a dead machine
 )
 
@@ -58,10 +58,10 @@ type NameNode struct {
 	// IP is the IP address that accepted or refused the connection to Address.
 	IP    netip.Addr    `json:"ip,omitzero"`
 	State NameNodeState `json:"state"`
-	// AutomaticFailover is set if the site files leave the choice of the active NameNode to the ZKFCs.
+	// AutomaticFailover is set if the site files, or those of a standby, leave the choice of the active NameNode to the ZKFCs.
 	AutomaticFailover bool `json:"-"`
-	// ZKFCAddress is the RPC address of its ZKFC, if AutomaticFailover is set. PollNameNodes probes that port and sets ZKFC,
-	// except for an observer.
+	// ZKFCAddress is the RPC address that its ZKFC would have. PollNameNodes probes that port and sets ZKFC even without
+	// AutomaticFailover, which only the NameNodes' own files need to enable.
 	ZKFCAddress string    `json:"-"`
 	ZKFC        ZKFCState `json:"-"`
 	// Listens is set if the RPC port accepted a connection.
@@ -189,16 +189,16 @@ func (c *Cluster) probePort(ctx context.Context, address string) (netip.Addr, er
 	return tcp.AddrPort().Addr().Unmap(), err
 }
 
-// ProbeZKFC returns the state of the ZKFC at address. A reachable host responds at once, so it does not wait long for a
+// probeZKFC returns the state of the ZKFC at address. A reachable host responds at once, so it does not wait long for a
 // port that a firewall hides.
-func (c *Cluster) ProbeZKFC(ctx context.Context, address string) ZKFCState {
+func (c *Cluster) probeZKFC(ctx context.Context, address string) ZKFCState {
 	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
 	switch _, err := c.probePort(ctx, address); {
 	case err == nil:
 		return ZKFCRunning
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return ZKFCStopped
+		return ZKFCRefuses
 	}
 	return ZKFCHidden
 }

@@ -213,9 +213,6 @@ func (n Node) withUnreadableEpochs() Node {
 // journal.
 func (n Node) IsGojn() bool { return n.Kind == Gojn || n.Health != nil || n.brokenGojn }
 
-// OnlyByRPC reports whether the node has listed its segments, but its HTTP endpoints could not be read.
-func (n Node) OnlyByRPC() bool { return n.Listed && n.Error != "" }
-
 // SameProcess reports whether both responses are known to come from the same gojn process.
 func (n Node) SameProcess(other Node) bool {
 	return n.processID != "" && n.processID == other.processID

@@ -30,8 +30,8 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 	defer cancel()
 	var wg sync.WaitGroup
 	for i, n := range all {
-		if n.AutomaticFailover && n.State != NameNodeObserver {
-			wg.Go(func() { all[i].ZKFC = c.ProbeZKFC(ctx, n.ZKFCAddress) })
+		if n.ZKFCAddress != "" {
+			wg.Go(func() { all[i].ZKFC = c.probeZKFC(ctx, n.ZKFCAddress) })
 		}
 		if !n.hasLoaded() {
 			continue
@@ -49,6 +49,11 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 		})
 	}
 	wg.Wait()
+	if slices.ContainsFunc(all, func(n NameNode) bool { return n.Tailer.AutomaticFailover }) {
+		for i := range all {
+			all[i].AutomaticFailover = true
+		}
+	}
 	return all
 }
 

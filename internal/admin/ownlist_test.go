@@ -67,18 +67,18 @@ func TestNameNodeWithOwnList(t *testing.T) {
 	}
 }
 
-// TestZKFCState: a ZKFC is probed at its configured port, and only if its NameNode needs one.
+// TestZKFCState: a ZKFC is probed at its configured port, even if these site files do not enable it.
 func TestZKFCState(t *testing.T) {
 	const automatic, openPort = "dfs.ha.automatic-failover.enabled true ", "dfs.ha.zkfc.port.ns1.a 8020 "
 	for _, test := range []struct {
 		state, keys string
 		want        ZKFCState
 	}{
-		{"standby", "", ""},
-		{"standby", automatic, ZKFCStopped},
-		{"observer", automatic, ""},
+		{"standby", openPort, ZKFCRunning},
+		{"standby", automatic, ZKFCRefuses},
+		{"observer", automatic, ZKFCRefuses},
 		{"active", automatic + openPort, ZKFCRunning},
-		{"active", automatic + openPort + "dfs.namenode.servicerpc-address other:8021", ZKFCStopped},
+		{"active", automatic + openPort + "dfs.namenode.servicerpc-address other:8021", ZKFCRefuses},
 	} {
 		runWithFakeClock(t, test.state, func(t *testing.T) {
 			c := fakeCluster{noRPC: true, nameNode: nodetest.NameNodeBeans{State: test.state}, keys: strings.Fields(test.keys)}.open(t)
@@ -89,19 +89,30 @@ func TestZKFCState(t *testing.T) {
 	}
 }
 
+// TestAutomaticFailover_FromStandby: the standby's own settings show that only a ZKFC may activate it.
+func TestAutomaticFailover_FromStandby(t *testing.T) {
+	runWithFakeClock(t, "standby", func(t *testing.T) {
+		standby := nodetest.NameNodeBeans{State: "standby", SinceLoad: time.Minute, Conf: map[string]string{
+			"dfs.ha.log-roll.period": "120", "dfs.ha.tail-edits.period": "60", "dfs.ha.automatic-failover.enabled": "true"}}
+		if n := (fakeCluster{noRPC: true, nameNode: standby}).open(t).PollNameNodes(t.Context(), ns1)[0]; !n.AutomaticFailover {
+			t.Errorf("%+v", n)
+		}
+	})
+}
+
 // TestZKFCState_StoppedNameNode: the ZKFC of a stopped NameNode is probed too, because systemd may restart the NameNode.
 func TestZKFCState_StoppedNameNode(t *testing.T) {
 	c := fakeCluster{noRPC: true, nameNode: nodetest.NameNodeBeans{State: "active"}, keys: []string{
 		"dfs.ha.automatic-failover.enabled", "true", "dfs.ha.namenodes.ns1", "a,b",
 		"dfs.namenode.rpc-address.ns1.a", "stopped:8020", "dfs.namenode.rpc-address.ns1.b", "nn1:8020"}}.open(t)
-	if all := c.PollNameNodes(t.Context(), ns1); all[0].ZKFC != ZKFCStopped || all[1].ZKFC != ZKFCStopped {
+	if all := c.PollNameNodes(t.Context(), ns1); all[0].ZKFC != ZKFCRefuses || all[1].ZKFC != ZKFCRefuses {
 		t.Errorf("%+v", all)
 	}
 }
 
 // TestProbeZKFC: the probe waits for a refusal from a distant host, but not for a port that a firewall hides.
 func TestProbeZKFC(t *testing.T) {
-	for delay, want := range map[time.Duration]ZKFCState{100 * time.Millisecond: ZKFCStopped, time.Second: ZKFCHidden} {
+	for delay, want := range map[time.Duration]ZKFCState{100 * time.Millisecond: ZKFCRefuses, time.Second: ZKFCHidden} {
 		runWithFakeClock(t, delay.String(), func(t *testing.T) {
 			c := Cluster{options: Options{Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 				select {
@@ -111,7 +122,7 @@ func TestProbeZKFC(t *testing.T) {
 					return nil, ctx.Err()
 				}
 			}}}
-			if got := c.ProbeZKFC(t.Context(), "nn1:8019"); got != want {
+			if got := c.probeZKFC(t.Context(), "nn1:8019"); got != want {
 				t.Errorf("%s, want %s", got, want)
 			}
 		})

@@ -47,8 +47,7 @@ func (c *Cluster) queryNode(ctx context.Context, peer peers.Peer, j peers.Journa
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": ")
 			n.Error = strings.TrimPrefix(n.Error, "getJournalState: ")
-			dnsErr, isDNSErr := errors.AsType[*net.DNSError](rpcErr)
-			n.NoSuchHost = isDNSErr && dnsErr.IsNotFound
+			n.NoSuchHost = isNoSuchHost(rpcErr)
 			n.ConnectionRefused = errors.Is(rpcErr, syscall.ECONNREFUSED)
 			n.TwoInProgress = answered && r.Java && strings.Contains(n.Error, "Invalid log manifest")
 			if answered && !r.Formatted {
@@ -79,9 +78,15 @@ func (c *Cluster) queryNode(ctx context.Context, peer peers.Peer, j peers.Journa
 	default:
 		n.Error = errors.Join(err, rpcErr).Error()
 		n.ConnectionRefused = !n.Reachable && errors.Is(err, syscall.ECONNREFUSED)
+		n.NoSuchHost = !n.Reachable && isNoSuchHost(err)
 		n.Forbidden = errors.Is(err, servlet.ErrForbidden)
 	}
 	return n, nil
+}
+
+func isNoSuchHost(err error) bool {
+	dnsErr, isDNSErr := errors.AsType[*net.DNSError](err)
+	return isDNSErr && dnsErr.IsNotFound
 }
 
 // brokenJournalHealth returns the health of a journal that the node cannot open. Such a node does not report its HTTP

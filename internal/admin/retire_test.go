@@ -35,7 +35,7 @@ func TestCheckAbandoned(t *testing.T) {
 			called := health.Journal{LastCall: &health.WriterCall{Client: "10.0.0.1", At: time.Now().Add(-c.silence)}}
 			nodes := []*fakeNode{{down: c.down > 0}, {down: c.down > 1}, {health: called}}
 			cluster := fakeCluster{nodes: nodes, nameNode: c.nameNode, noRPC: true, keys: []string{"dfs.ha.log-roll.period", c.period}}.open(t)
-			if err := cluster.CheckAbandoned(t.Context(), cluster.Journals[0]); !errorMatches(err, c.want) {
+			if _, err := cluster.CheckAbandoned(t.Context(), cluster.Journals[0]); !errorMatches(err, c.want) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
 		})

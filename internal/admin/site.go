@@ -137,7 +137,7 @@ func (c *Cluster) nameNodesOf(s *Site, ns string, j peers.Journal) ([]NameNode, 
 		}
 		n.URL = protocol + "://" + hostPort(s.Get("dfs.namenode."+protocol+"-address", ns, id), n.Host(), port)
 		n.AutomaticFailover = id != "" && strings.EqualFold(s.Get("dfs.ha.automatic-failover.enabled", ns, id), "true")
-		if n.AutomaticFailover { // See NNHAServiceTarget.getZKFCAddress.
+		if id != "" { // See NNHAServiceTarget.getZKFCAddress.
 			host, _, _ := net.SplitHostPort(hostPort(s.Get("dfs.namenode.servicerpc-address", ns, id), n.Host(), "0"))
 			n.ZKFCAddress = net.JoinHostPort(host, cmp.Or(s.Get("dfs.ha.zkfc.port", ns, id), "8019"))
 		}

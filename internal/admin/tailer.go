@@ -22,6 +22,8 @@ type Tailer struct {
 	AsksForRolls bool
 	// SavesLegacyImage is set if the standby writes a second image after each checkpoint. It reads no edits during that time.
 	SavesLegacyImage bool
+	// AutomaticFailover is set if only a ZKFC may make the standby active.
+	AutomaticFailover bool
 }
 
 // queryTailer returns the state of a standby's tailer. To save a request, it returns the zero value if the standby has just
@@ -85,9 +87,10 @@ func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
 	tail, tailOK := parsePeriod(values["dfs.ha.tail-edits.period"])
 	backoff, backoffOK := parsePeriod(values[backoffKey])
 	return Tailer{
-		Period:           max(roll, 0) + max(tail, backoff, 0),
-		AsksForRolls:     roll >= 0,
-		SavesLegacyImage: values["dfs.namenode.legacy-oiv-image.dir"] != "",
+		Period:            max(roll, 0) + max(tail, backoff, 0),
+		AsksForRolls:      roll >= 0,
+		SavesLegacyImage:  values["dfs.namenode.legacy-oiv-image.dir"] != "",
+		AutomaticFailover: strings.EqualFold(values["dfs.ha.automatic-failover.enabled"], "true"),
 	}, rollOK && tailOK && backoffOK
 }
 

@@ -66,7 +66,7 @@ var kindTable = []kindInfo{
 	{NotRunning, Out, "is not running", Remedy{Command: "systemctl start " + Unit,
 		Note: "if it does not start, 'journalnode check' shows the reason"}},
 	{Silent, Out, "is not responding", Remedy{Command: "systemctl status " + Unit,
-		Note: "is the machine up, and can its ports be reached?"}},
+		Note: "is the machine up, and can its ports be reached? If it is lost, see operations.md#replace-a-lost-disk-or-host"}},
 	{ListedTwice, Out, "is listed twice", Remedy{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
 		Note: "each JournalNode must be listed exactly once: correct the list on all machines, or the DNS records of its hosts"}},
 	{DiskFails, Out, "disk failure", Remedy{Command: "dmesg | tail",

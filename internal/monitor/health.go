@@ -116,7 +116,7 @@ func syncHealth(s syncer.Status) *health.Sync {
 	h := &health.Sync{
 		MissingSegments: s.Missing, WaitingSegments: s.Waiting, DisputedSegments: s.Disputed,
 		PeersAnswered: s.PeersAnswered, PeersAsked: s.PeersAsked, LastError: errorText(s.LastError),
-		Fetched: s.Synced, Failures: s.Failed,
+		StartedAt: s.Started, Fetched: s.Synced, Failures: s.Failed,
 	}
 	if !s.LastRound.IsZero() {
 		h.LastRound = &s.LastRound

@@ -37,7 +37,7 @@ func (r *Reporter) Metrics() Scrape {
 	for _, h := range node.Journals {
 		c, isClosed := closed[h.JournalID]
 		// An absolute path is not a journal but an edits directory that has not been listed yet; see markNotOpen.
-		if path.IsAbs(h.JournalID) || c.Gone || !h.RetiredAt.IsZero() {
+		if path.IsAbs(h.JournalID) || c.Gone || (h.Unused && !h.RetiredAt.IsZero()) {
 			continue
 		}
 		isClosed = isClosed && snapshots[h.JournalID] == nil

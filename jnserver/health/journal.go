@@ -22,7 +22,7 @@ type Journal struct {
 	// Unused is set if the configuration names only other journals and no NameNode has used this journal since the node
 	// started. The faults of an unused journal do not make the node degraded.
 	Unused bool `json:"unused,omitempty"`
-	// RetiredAt is the time at which an operator ran "journalnode retire" for this unused journal, or zero.
+	// RetiredAt is the time at which an operator ran "journalnode retire" for this journal, or zero if a NameNode has called since.
 	RetiredAt time.Time `json:"retiredAt,omitzero"`
 	// Faults lists and classifies the problems that the error fields below describe.
 	Faults fault.List `json:"faults,omitempty"`
@@ -238,6 +238,9 @@ func (j *Journal) ConvertToUTC() {
 	}
 	if j.Space != nil {
 		times = append(times, &j.Space.AsOf)
+	}
+	if j.Sync != nil {
+		times = append(times, &j.Sync.StartedAt)
 	}
 	if j.Sync != nil && j.Sync.LastRound != nil {
 		times = append(times, j.Sync.LastRound)

@@ -9,6 +9,7 @@ type Sync struct {
 	DisputedSegments int        `json:"disputedSegments"` // segments on which the nodes disagree
 	PeersAnswered    int        `json:"peersAnswered"`
 	PeersAsked       int        `json:"peersAsked"`
+	StartedAt        time.Time  `json:"startedAt,omitzero"`
 	LastRound        *time.Time `json:"lastRound,omitempty"`
 	LastError        string     `json:"lastError,omitempty"`
 	// Fetched is the number of segments downloaded since startup, and Failures how often no peer could supply a valid copy.
@@ -16,9 +17,15 @@ type Sync struct {
 	Failures int64 `json:"-"`
 }
 
-// RoundIsPending reports whether a journal with a gap has yet to finish a sync round that could fill the gap. A gap that
-// precedes the open segment appeared when that segment was opened, and a round follows within seconds. j.Sync must not be nil.
-func (j Journal) RoundIsPending(precedesOpen bool) bool {
+// RoundIsPending reports whether a journal with a gap is about to have a sync round that could fill the gap. It is if the node has
+// just started, or the gap has just appeared. isLate is set if the gap is among the last segments, and now is the time
+// on the node's clock. j.Sync must not be nil.
+func (j Journal) RoundIsPending(isLate bool, now time.Time) bool {
+	const grace = 30 * time.Second // The first round and its first two retries end within that time.
+	isRecent := func(t time.Time) bool { return !now.IsZero() && now.Sub(t) < grace }
 	last := j.Sync.LastRound
-	return last == nil || (precedesOpen && last.Before(j.WritingSince))
+	if last == nil || isRecent(j.Sync.StartedAt) {
+		return true
+	}
+	return isLate && (last.Before(j.WritingSince) || isRecent(j.WritingSince))
 }

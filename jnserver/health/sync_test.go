@@ -5,21 +5,27 @@ import (
 	"time"
 )
 
-// TestRoundIsPending: a gap waits for a round only after a start, or if it has appeared since the last round.
+// TestRoundIsPending: a gap waits for a round only soon after a start, or if it has just appeared.
 func TestRoundIsPending(t *testing.T) {
-	opened := time.Unix(100, 0)
-	before, after := new(opened.Add(-time.Second)), new(opened.Add(time.Second))
+	now := time.Unix(10_000, 0)
+	const hour = 3600
 	for name, c := range map[string]struct {
-		lastRound          *time.Time
-		precedesOpen, want bool
+		started, opened, lastRound int // ages in seconds; a lastRound of 0 means none
+		isLate, want               bool
 	}{
-		"after a start":              {nil, false, true},
-		"a new gap":                  {before, true, true},
-		"a round has not filled it":  {after, true, false},
-		"a gap before the last roll": {before, false, false},
+		"the first round":                   {hour, hour, 0, false, true},
+		"the first round has failed":        {8, hour, 7, false, true},
+		"a new gap":                         {hour, 40, 50, true, true},
+		"a round has just missed a new gap": {hour, 3, 2, true, true},
+		"a round has not filled it":         {hour, 40, 30, true, false},
+		"an old gap":                        {hour, 3, 50, false, false},
 	} {
-		j := Journal{Sync: &Sync{LastRound: c.lastRound}, WritingSince: opened}
-		if got := j.RoundIsPending(c.precedesOpen); got != c.want {
+		ago := func(seconds int) time.Time { return now.Add(-time.Duration(seconds) * time.Second) }
+		j := Journal{Sync: &Sync{StartedAt: ago(c.started)}, WritingSince: ago(c.opened)}
+		if c.lastRound > 0 {
+			j.Sync.LastRound = new(ago(c.lastRound))
+		}
+		if got := j.RoundIsPending(c.isLate, now); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}

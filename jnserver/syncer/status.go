@@ -27,6 +27,7 @@ type Status struct {
 	// manifest.
 	PeersAsked, PeersAnswered int
 	Running                   bool          // whether a round is in progress
+	Started                   time.Time     // when the node began to sync the journal
 	LastRound                 time.Time     // when the last round ended; zero before the first has ended
 	LastTook                  time.Duration // duration of the last round
 	LastError                 error         // error of the last round, or nil

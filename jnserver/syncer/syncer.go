@@ -128,7 +128,7 @@ func (s *Syncer) Run(ctx context.Context) {
 	}
 	runTasks(ctx, s.cfg.Node, func(j *jnserver.Journal) []*task {
 		js := s.newJournalSyncer(j, configured)
-		js.changeStatus(func(*Status) {}) // makes the journal appear in Status
+		js.changeStatus(func(st *Status) { st.Started = time.Now() })
 		return []*task{js.syncTask(ctx), js.historyTask(ctx), checkTask(ctx, j, js.log),
 			repairTask(ctx, j, limitedFetcher{s.cfg.Fetcher, s.limiter})}
 	})

@@ -17,7 +17,7 @@ import (
 // peers' state.
 func (p *Pair) AllowVote(j *hadoop.JournalNode) {
 	p.T.Helper()
-	cmd := exec.CommandContext(p.Ctx, harness.Binary(p.T), "allow-vote", "--config", j.ConfDir(), "--accept-loss",
+	cmd := exec.CommandContext(p.Ctx, harness.Binary(p.T), "allow-vote", "--config", j.ConfDir(), "--accept-loss", "--zkfcs-stopped",
 		"--reason", "the third node is new as well", hadoop.JournalID)
 	if output, err := cmd.CombinedOutput(); err != nil {
 		p.T.Fatalf("%v: %s", err, output)

@@ -41,8 +41,12 @@ func (o *Operator) Answer(section remedy.Section, question, status string) {
 	case remedy.HighPromise:
 		o.answerHighPromise(o.nodeAt(o.machines(question)[0]))
 	case remedy.OldList:
-		o.Cite("correct the site files, and fail over before you restart an active NameNode")
-		o.OnNameNode(o.Active(), `hdfs haadmin -failover "$ID" `+o.Other(o.Active()).ID)
+		o.Cite("correct the site files, and restart that NameNode. Fail over before you restart an active NameNode")
+		n := o.nameNodeIn(status)
+		if n == o.Active() {
+			o.OnNameNode(n, `hdfs haadmin -failover "$ID" `+o.Other(n).ID)
+		}
+		o.Paste(n.RPC, "systemctl restart "+NameNodeService)
 	case remedy.Format:
 		o.AnswerFormat(strings.Contains(question, "all changes since the format"))
 	case remedy.OtherCluster:

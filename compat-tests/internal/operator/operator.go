@@ -19,6 +19,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/smalldisk"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/remedy"
 )
 
@@ -322,7 +323,9 @@ func (o *Operator) Repair() {
 		} else {
 			steps++
 		}
-		o.PasteSteps(text)
+		if o.PasteSteps(text) {
+			continue
+		}
 		if question := QuestionLine.FindStringSubmatch(text); question != nil {
 			o.Answer(remedy.Section(question[2]), question[1], text)
 		} else if !NextSteps.MatchString(text) {
@@ -342,8 +345,9 @@ var (
 	needsDecision = regexp.MustCompile(`-initializeSharedEdits -force|namenode -recover|--accept-loss`)
 )
 
-// PasteSteps pastes each group of steps in the output of status into a shell on each of its machines.
-func (o *Operator) PasteSteps(status string) {
+// PasteSteps pastes each group of steps in the output of status into a shell on each of its machines. It reports
+// whether a step has told the operator to skip the rest.
+func (o *Operator) PasteSteps(status string) (skipsRest bool) {
 	o.T.Helper()
 	o.T.Log("\n" + o.asInManual(status))
 	if command := needsDecision.FindString(status); command != "" {
@@ -355,12 +359,17 @@ func (o *Operator) PasteSteps(status string) {
 			if n := o.nameNodeAt(machine); n != nil && !o.KeepPlaceholders {
 				steps = strings.ReplaceAll(steps, "OWN_DIR", n.Directory())
 			}
-			if o.keptStopped != nil && o.keptStopped.RPC == machine {
+			if o.keptStopped != nil && o.keptStopped.RPC == machine && !strings.Contains(steps, "stop "+remedy.ZKFCUnit) {
 				continue
 			}
-			o.followNotes(machine, steps, o.Paste(machine, steps))
+			output := o.Paste(machine, steps)
+			o.followNotes(machine, steps, output)
+			if strings.Contains(steps, "If it starts, skip the rest") && Succeeded(output) {
+				return true
+			}
 		}
 	}
+	return false
 }
 
 // followNotes does what the comments of the pasted steps and their output say.
@@ -368,6 +377,8 @@ func (o *Operator) followNotes(machine, steps, output string) {
 	switch n := o.nameNodeAt(machine); {
 	case strings.Contains(steps, "dmesg"), strings.Contains(steps, "df -h"):
 		o.FixManually()
+	case strings.Contains(output, "confirm that by adding "+diagnose.ConfirmZKFCs) && strings.Contains(steps, "add that to confirm"):
+		o.Paste(machine, strings.Replace(steps, "fsck --repair", "fsck --repair "+diagnose.ConfirmZKFCs, 1))
 	case Succeeded(output):
 	case strings.Contains(steps, "if it does not start, 'journalnode check'"):
 		output = o.Paste(machine, "journalnode check")

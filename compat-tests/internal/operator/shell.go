@@ -123,6 +123,9 @@ func (o *Operator) control(machine, verb, unit string) error {
 	case "start namenode":
 		return o.startNameNode(nameNode)
 	case "stop zkfc":
+		if !o.AutomaticFailover() {
+			return errors.New("there is no such unit")
+		}
 		o.StopController(nameNode)
 	case "start zkfc":
 		return o.startController(nameNode)

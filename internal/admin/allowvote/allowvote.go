@@ -52,7 +52,9 @@ type Request struct {
 	// Note records who made the request, when and why.
 	Note       string
 	AcceptLoss bool
-	Dial       security.Dial // if nil, the default dialer is used
+	// ZKFCsStopped is set if the operator has passed diagnose.ConfirmZKFCs.
+	ZKFCsStopped bool
+	Dial         security.Dial // if nil, the default dialer is used
 	// Cluster has the journal as its only one. It is nil if the site files do not list that journal.
 	Cluster *admin.Cluster
 }
@@ -133,15 +135,8 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	if refusal != nil && !r.AcceptLoss {
 		return "", fmt.Errorf("%w. If the other nodes are permanently lost, see %s", refusal, remedy.LostDisks)
 	}
-	warnings, err := checkNameNodes(r.Cluster, max(newest.Last, newest.First))
-	if err != nil && !r.AcceptLoss {
+	if err := checkZKFCs(r); err != nil {
 		return "", err
-	}
-	if err != nil {
-		warnings = append(warnings, err.Error())
-	}
-	for _, warning := range warnings {
-		log.Warn("edits may be lost", "reason", warning)
 	}
 	p := journal.Permission{Note: r.Note, Promised: others.Highest()}
 	if refusal != nil {
@@ -161,23 +156,29 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	return result, allow(p)
 }
 
-// checkNameNodes returns an error if a ZKFC could activate a NameNode that lacks edits once the local node votes, and warnings
-// about what it could not check. The local node's log ends at txid last.
-func checkNameNodes(c *admin.Cluster, last storage.TxID) (warnings []string, err error) {
-	if c == nil {
-		return []string{diagnose.CannotSeeZKFCs}, nil
-	}
+// checkZKFCs returns an error if a ZKFC could activate a NameNode that lacks edits once the local node votes.
+func checkZKFCs(r Request) error {
 	ctx := context.Background() // Each query has the cluster's timeout.
-	d, err := status.Diagnose(ctx, c, c.Journals[0])
-	if err != nil {
-		return []string{"cannot check that the ZKFCs are stopped: " + err.Error()}, nil //nolint:nilerr // a missing fact is no refusal
+	d, err := diagnoseOnly(ctx, r.Cluster)
+	switch {
+	case err != nil && r.ZKFCsStopped:
+		return nil
+	case err != nil:
+		return diagnose.ErrUnconfirmed
 	}
 	self := ""
-	if selves, _ := c.Self(ctx, d.Polls.Now); len(selves) == 1 {
+	if selves, _ := r.Cluster.Self(ctx, d.Polls.Now); len(selves) == 1 {
 		self = selves[0].Address
 	}
-	warnings, err = d.CheckVote(self, true)
-	return append(warnings, d.DoubtsAboutVote(self, last)...), err
+	return d.CheckVote(self, true, r.ZKFCsStopped)
+}
+
+// diagnoseOnly diagnoses the only journal of c, which is as in Request.
+func diagnoseOnly(ctx context.Context, c *admin.Cluster) (diagnose.Diagnosis, error) {
+	if c == nil {
+		return diagnose.Diagnosis{}, errors.New("the site files do not list this journal: use the NameNodes' files with --config")
+	}
+	return status.Diagnose(ctx, c, c.Journals[0])
 }
 
 // sendPermission sends the permission to vote to the running node.
@@ -198,21 +199,24 @@ func AllowGap(root string, first storage.TxID) error {
 		return err
 	}
 	return fmt.Errorf("%s is not in use by a node that supports allow-gap: start the node, and run the command on its machine or in its "+
-		"container. The Java JournalNode and gojn up to 1.1.0 accept any gap", root)
+		"container. The Java JournalNode accepts any gap", root)
 }
 
-// DoubtsAboutGap returns warnings if the state of the nodes and NameNodes speaks against a gap before txid first, or is not
-// known. The cluster is as in Request.
-func DoubtsAboutGap(ctx context.Context, c *admin.Cluster, first storage.TxID) []string {
-	const unknown = "cannot check that no other NameNode is writing: "
-	if c == nil {
-		return []string{unknown + "the site files do not list this journal"}
-	}
-	d, err := status.Diagnose(ctx, c, c.Journals[0])
+// CheckGap returns an error unless it is known that no NameNode is writing, and a warning if no NameNode seems to need a gap before
+// txid first. The cluster is as in Request.
+func CheckGap(ctx context.Context, c *admin.Cluster, first storage.TxID) (warning string, err error) {
+	d, err := diagnoseOnly(ctx, c)
 	if err != nil {
-		return []string{unknown + err.Error()}
+		return "", fmt.Errorf("cannot check that no other NameNode is writing: %w", err)
 	}
-	return d.DoubtsAboutGap(first)
+	if !d.HasRefusedGap(first) {
+		warning = fmt.Sprintf("no node reports that it has just refused txid %d: compare it with the NameNode's log", first)
+	}
+	if d.HasWriter() {
+		err = errors.New("a NameNode may be writing, and its edits are lost if one that was refused replaces it. " +
+			"To keep those edits, follow 'journalnode status' instead")
+	}
+	return warning, err
 }
 
 // callLockOwner calls ask with the process ID recorded in the journal's in_use.lock. It returns daemon.ErrNoSocket if

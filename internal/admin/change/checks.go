@@ -115,28 +115,22 @@ func (g guide) checkEdits() Advice {
 	}
 	if unlisted := g.facts.Unlisted; len(unlisted) > 0 {
 		return because("the nodes also serve %s, which the site files do not list", strings.Join(unlisted, " and ")).
-			ask("Is that journal in use? If so, add its nameservice to the site files of this host. If not, run 'journalnode retire' for it. " +
-				"If you have done so, restart the nodes with site files that do not name it, because the mark applies only then.")
+			ask("Is that journal in use? If so, add its nameservice to the site files of this host. If not, run 'journalnode retire' for it " +
+				"on each gojn node.")
 	}
 	return Advice{}
 }
 
-// checkNames makes sure that the name of each node in a NameNode's list resolves.
+// checkNames makes sure that the name of each node in a NameNode's list resolves. The diagnosis covers only the list that was active last.
 func (g guide) checkNames() Advice {
-	for _, n := range g.Diagnosis.Select(func(n diagnose.Node) bool { return n.NoSuchHost }) {
-		return askAboutName(n.Peer)
+	isUnknown := func(node peers.Peer) bool {
+		return g.Nodes[node].NoSuchHost || g.Diagnosis.Count(func(n diagnose.Node) bool { return n.Peer == node && n.NoSuchHost }) > 0
 	}
-	for _, node := range slices.Concat(g.knownLists()...) {
-		if g.Nodes[node].NoSuchHost {
-			return askAboutName(node)
-		}
+	for _, node := range slices.Concat(append(g.knownLists(), g.LastActive)...).where(isUnknown) {
+		return because("the name %s does not resolve, so a NameNode that lists it can neither start nor change its state", node.Host).
+			ask("Can you put the name back into DNS or /etc/hosts until the change is finished? If the host is lost, any unused address will do.")
 	}
 	return Advice{}
-}
-
-func askAboutName(node peers.Peer) Advice {
-	return because("the name %s does not resolve, so a NameNode that lists it can neither start nor change its state", node.Host).
-		ask("Can you put the name back into DNS or /etc/hosts until the change is finished? If the host is lost, any unused address will do.")
 }
 
 // checkOtherJournals refuses to give up a node that another journal needs.

@@ -156,7 +156,9 @@ func (g guide) stopFormerNodes() Advice {
 			// systemctl disable --now does not stop a service that an init script runs.
 			stop := Step{Command: chain("systemctl stop "+fault.Unit, "systemctl disable "+fault.Unit),
 				Note: "take the node out of your configuration management first"}
-			return because("no NameNode names %s any more", node).then(g.compareFiles(g.facts.Files)...).then(onNodes(List{node}, stop)...)
+			// After a reversed change, the files of a node may still have the abandoned list.
+			return because("no NameNode names %s any more, and no site file may", node).then(onNodes(g.staying(), g.setList(g.current))...).
+				then(g.compareFiles(g.facts.Files)...).then(onNodes(List{node}, stop)...)
 		case !n.ConnectionRefused && !n.NoSuchHost && g.next.equals(g.current):
 			return because("%s has left the list, but does not respond: %s", node, n.Error).
 				ask("Is its host lost for good? If so, add '--lost %s' to this command. Otherwise make the node reachable from here.", node)

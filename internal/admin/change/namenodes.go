@@ -79,7 +79,7 @@ func (g guide) activate() Advice {
 		return firstOf(g.checkElectable(g.facts.Files), g.restartStandbys(), g.deferToStatus("no NameNode is active, and no standby can take over"))
 	}
 	for _, n := range candidates {
-		if n.AutomaticFailover && n.ZKFC != admin.ZKFCStopped {
+		if n.AutomaticFailover && n.ZKFC != admin.ZKFCRefuses {
 			return because("no NameNode is active, and the ZKFC of %s is to activate it. If that takes long, read that ZKFC's log", n.Name())
 		}
 	}

@@ -186,9 +186,6 @@ func (o *observer) isLost(ctx context.Context, n admin.NameNode) bool {
 }
 
 func (o *observer) examineNameNode(ctx context.Context, n admin.NameNode) NameNode {
-	if n.AutomaticFailover && n.ZKFC == "" { // A graceful failover needs an observer's ZKFC too.
-		n.ZKFC = o.cluster.ProbeZKFC(ctx, n.ZKFCAddress)
-	}
 	if !n.HasReported() {
 		return NameNode{NameNode: n}
 	}

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -19,7 +18,6 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/admin/status"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
@@ -138,11 +136,10 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 		for i, twin := range others.FindDuplicates(ctx, all, func(int) string { return "" }) {
 			s.add(Failed, fault.ListedTwice.Errorf("%s is the same node as %s", all[i], twin).WithRemedy(""))
 		}
-		diagnosis := sync.OnceValues(func() (diagnose.Diagnosis, error) { return c.diagnosePeers(ctx, j, list.Peers) })
 		for _, peer := range all {
 			c.start(fmt.Sprintf("peer %s/%s", peer, j.ID), func(s *subject) {
 				if slices.Contains(list.Peers, peer) {
-					c.checkPeer(ctx, s, others, fetcher, peer, j, diagnosis)
+					c.checkPeer(ctx, s, others, fetcher, peer, j)
 				} else {
 					c.checkJournalExists(ctx, s, others, peer, j)
 				}
@@ -208,37 +205,8 @@ func (c *checker) checkJournalExists(ctx context.Context, s *subject, others *pe
 	}
 }
 
-// diagnosePeers finds out which of the peers receive the active NameNode's edits.
-func (c *checker) diagnosePeers(ctx context.Context, j peers.Journal, among []peers.Peer) (diagnose.Diagnosis, error) {
-	cluster, err := admin.Open(ctx, admin.Options{Conf: c.Conf, Journals: []string{j.ID}, Timeout: networkTimeout / 3})
-	if err != nil {
-		return diagnose.Diagnosis{}, err
-	}
-	return status.DiagnoseSome(ctx, cluster, j, among)
-}
-
-// checkPeer checks that a peer responds to RPCs, serves downloads, and receives the active NameNode's edits.
-func (c *checker) checkPeer(
-	ctx context.Context, s *subject, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal,
-	diagnosis func() (diagnose.Diagnosis, error),
-) {
-	warnIfLeftOut := func() bool {
-		d, err := diagnosis()
-		if f, found := d.Unexamined()[peer]; found {
-			err = f
-		}
-		if err != nil {
-			s.unexaminedf("cannot determine whether the peer receives edits (%v): "+
-				"before you stop this node, run journalnode safe-to-restart --wait --roll as an HDFS superuser", err)
-			return true
-		}
-		f, out := d.LeftOut()[peer]
-		if out {
-			s.add(Warning, fault.Fault{Kind: f.Kind, Text: "the active NameNode cannot rely on the peer (" + f.Text + "), " +
-				"and may abort if this node is stopped: first run journalnode safe-to-restart --wait --roll"})
-		}
-		return out
-	}
+// checkPeer checks that a peer responds to RPCs and serves downloads. Whether it receives edits is a question for safe-to-restart.
+func (c *checker) checkPeer(ctx context.Context, s *subject, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal) {
 	state, err := others.JournalState(ctx, peer, j)
 	remote, _ := errors.AsType[*hadooprpc.RemoteError](err)
 	switch {
@@ -249,7 +217,6 @@ func (c *checker) checkPeer(
 		s.unexaminedf("with Kerberos, a Hadoop 2.x JournalNode accepts only NameNodes, so no download was tried: " +
 			"the peer cannot supply segments for repairs until it runs gojn too")
 		c.startVersionCheck(ctx, nil, "", peer, j)
-		warnIfLeftOut()
 		return
 	case remote != nil:
 		s.addf(Failed, "%v; the peer must authorize this node's user or principal: check the peer's hadoop-policy.xml", err)
@@ -264,7 +231,6 @@ func (c *checker) checkPeer(
 	if errors.Is(err, errSegmentNotSent) {
 		s.addf(Warning, "%v; that is normal for a segment during which a Java JournalNode was restarted, because it then has two files "+
 			"for that segment; otherwise see the peer's log", err)
-		warnIfLeftOut()
 		return
 	}
 	if err != nil {
@@ -272,10 +238,7 @@ func (c *checker) checkPeer(
 			"check its HTTP port, the TLS certificate and the Kerberos ticket", err)
 		return
 	}
-	warned := warnIfLeftOut()
-	if !warned {
-		s.okf("the peer responds to RPC, and %s", what)
-	}
+	s.okf("the peer responds to RPC, and %s", what)
 }
 
 func isUnknownProtocol(err *hadooprpc.RemoteError) bool {

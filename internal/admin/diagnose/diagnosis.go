@@ -7,6 +7,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
+	"gojn/internal/fault"
 	"gojn/jnserver/health"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
@@ -98,14 +99,35 @@ func (d Diagnosis) InQuorum() int { return d.Count(func(n Node) bool { return n.
 // Dependable returns the number of nodes that can handle the next write, roll and failover.
 func (d Diagnosis) Dependable() int { return d.Count(func(n Node) bool { return n.Dependable }) }
 
+// Ready returns the number of nodes that the next NameNode to become active can depend on. That includes a node which waits for a roll.
+func (d Diagnosis) Ready() int { return d.Count(Node.isReady) }
+
+func (n Node) isReady() bool { return n.Dependable || n.WorstFault().Kind == fault.AwaitsRoll }
+
 // NameNodesIn returns the NameNodes that are in one of the states.
 func (d Diagnosis) NameNodesIn(states ...admin.NameNodeState) []admin.NameNode {
 	return admin.InState(d.NameNodes, states...)
 }
 
-// NoneActive reports whether NameNodes are configured, and each of them is known not to be active.
+// NoneActive reports whether NameNodes are configured, and each of them is known not to be active. That is known of a NameNode
+// that cannot be reached, as on a dead host, if a majority has last promised its epoch to another one.
 func (d Diagnosis) NoneActive() bool {
-	return len(d.NameNodes) > 0 && len(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown)) == 0
+	mayBeActive := func(n admin.NameNode) bool { return !n.Unreachable || !d.isFencedByOther(n) }
+	return len(d.NameNodes) > 0 && !slices.ContainsFunc(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown), mayBeActive)
+}
+
+func (d Diagnosis) isFencedByOther(n admin.NameNode) bool {
+	now := d.Polls.Now
+	return slices.ContainsFunc(now.Nodes, func(witness admin.Node) bool {
+		if witness.Error != "" || witness.Health == nil || witness.Health.LastCall == nil || n.IsAt(witness.Health.LastCall.Client) {
+			return false
+		}
+		isCaller := func(other admin.NameNode) bool { return other.IsAt(witness.Health.LastCall.Client) }
+		hasItsEpoch := func(o admin.Node) bool {
+			return o.VotingState() == quorum.VotesWithEdits && o.Promised == witness.Promised
+		}
+		return slices.ContainsFunc(d.NameNodes, isCaller) && now.Count(hasItsEpoch) >= d.Majority
+	})
 }
 
 // SeesActive reports whether a NameNode says that it is active or, if the site files name none, whether one has just called a

@@ -8,6 +8,6 @@
 //   - rules.go has the ordered table of rules. The rules themselves are in format.go, editlog.go, lastedits.go, namenodes.go,
 //     failover.go, nodes.go, refusals.go and ownlist.go.
 //   - notes.go reports facts that are not faults.
-//   - serving.go tells which nodes the writer uses, and roll.go whether a NameNode may roll.
+//   - roll.go decides whether a NameNode may roll.
 //   - preconditions.go checks what allow-vote, allow-gap and fsck --repair must know about the NameNodes.
 package diagnose

@@ -148,22 +148,6 @@ func findScarceSegment(d Diagnosis) []Finding {
 // Lacks reports whether the whole segment lies in the node's gaps.
 func (n Node) Lacks(segment storage.Range) bool { return len(segment.Without(n.Gaps)) == 0 }
 
-// findHoleWithoutImage finds holes that no known fsimage covers. Their edits may exist only in the active NameNode's memory.
-func findHoleWithoutImage(d Diagnosis) []Finding {
-	if d.hasImageAfterHoles() {
-		return nil
-	}
-	return findHole(d)
-}
-
-// findHoleBeforeImage finds holes that stop only some NameNodes, because another one has a later fsimage.
-func findHoleBeforeImage(d Diagnosis) []Finding {
-	if !d.hasImageAfterHoles() {
-		return nil
-	}
-	return findHole(d)
-}
-
 func findHole(d Diagnosis) []Finding {
 	holes := slices.DeleteFunc(d.holes(), d.inAllImages)
 	if len(holes) == 0 {

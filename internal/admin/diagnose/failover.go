@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
+	"gojn/storage"
 )
 
 // This file has the rules for a failover that does not happen, or that would fail. Both rest on a stalled standby. Each age
@@ -27,8 +28,12 @@ func findDeadActive(d Diagnosis) []Finding {
 		names = append(names, n.Name())
 	}
 	sameTxID := func(a, b admin.Node) bool { return a.Last == b.Last }
-	if len(names) == 0 || d.writerStateChanged() || !slices.EqualFunc(d.Polls.First.Nodes, d.Polls.Now.Nodes, sameTxID) {
+	if len(names) == 0 || d.NoneActive() || d.writerStateChanged() || !slices.EqualFunc(d.Polls.First.Nodes, d.Polls.Now.Nodes, sameTxID) {
 		return nil
+	}
+	if len(d.Nodes)-d.Count(Node.hasClosedSegment) < d.Majority {
+		return Finding{}.describe("the active NameNode seems dead, and no standby has taken over: %s cannot be reached, and most nodes "+
+			"no longer have its segment open", joinNames(names))
 	}
 	silence, _ := d.sinceLastCall()
 	for _, standby := range d.NameNodes {
@@ -101,13 +106,7 @@ func stallLimit(t admin.Tailer) time.Duration {
 }
 
 func (d Diagnosis) unreadSegments(n admin.NameNode) int {
-	count := 0
-	for _, segment := range d.Polls.Now.Segments() {
-		if segment.Last > n.LastTxID {
-			count++
-		}
-	}
-	return count
+	return len(slices.DeleteFunc(d.Polls.Now.Segments(), func(r storage.Range) bool { return r.Last <= n.LastTxID }))
 }
 
 func (d Diagnosis) describeStall(n admin.NameNode) string {

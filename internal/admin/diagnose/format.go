@@ -87,7 +87,7 @@ func findAllWiped(d Diagnosis) []Finding {
 }
 
 func findForeignNameNode(d Diagnosis) []Finding {
-	cluster := d.namespace().ClusterID
+	cluster := d.ClusterID()
 	for _, n := range d.NameNodes {
 		if cluster != "" && n.ClusterID != "" && n.ClusterID != cluster {
 			return Finding{NameNode: n}.describe("NameNode %s belongs to cluster %s, but the journal belongs to cluster %s",
@@ -99,7 +99,7 @@ func findForeignNameNode(d Diagnosis) []Finding {
 
 // findNamespaceConflict finds nodes with different namespaces, if none of those namespaces can be identified as the journal's.
 func findNamespaceConflict(d Diagnosis) []Finding {
-	if d.namespace().ClusterID != "" {
+	if d.ClusterID() != "" {
 		return nil
 	}
 	for _, a := range d.Polls.Now.Nodes {
@@ -112,6 +112,9 @@ func findNamespaceConflict(d Diagnosis) []Finding {
 	}
 	return nil
 }
+
+// ClusterID returns the ID of the journal's cluster, or "" if it is not known.
+func (d Diagnosis) ClusterID() string { return d.namespace().ClusterID }
 
 // namespace returns the namespace of more than half of the nodes that report one. Without such a majority it returns a node's namespace
 // that matches a NameNode's cluster ID, or else the zero value.

@@ -17,8 +17,8 @@ import (
 func findMayLackEdits(d Diagnosis) []Finding {
 	hasTakenOver := !d.Idle && d.InQuorum() >= d.Majority
 	// If the site files have got new nodes too early, the active NameNode still writes all edits to the old ones.
-	isGrowing := len(admin.InState(d.WithOtherLists(), admin.NameNodeActive)) > 0 && d.hasUpToDateWriter()
-	onlyOneNameNode := len(d.NameNodes) > 0 && !d.HasSeveralCandidates()
+	isGrowing := slices.ContainsFunc(admin.InState(d.WithOtherLists(), admin.NameNodeActive), d.hasAllEditsOf)
+	onlyOneNameNode := len(d.NameNodes) > 0 && !d.hasSeveralCandidates()
 	if hasTakenOver || isGrowing || onlyOneNameNode || !d.WasUsed() || !d.countVotes(d.Nodes).mayLackEdits(d.Majority) {
 		return nil
 	}
@@ -83,25 +83,19 @@ func (d Diagnosis) WasUsed() bool {
 	return slices.ContainsFunc(d.Nodes, showsUse) || slices.ContainsFunc(d.NameNodes, hasEdits)
 }
 
-// HasSeveralCandidates reports whether more than one NameNode could become active. An observer does not.
-func (d Diagnosis) HasSeveralCandidates() bool {
+// hasSeveralCandidates reports whether more than one NameNode could become active. An observer does not.
+func (d Diagnosis) hasSeveralCandidates() bool {
 	return len(d.NameNodes)-len(d.NameNodesIn(admin.NameNodeObserver)) > 1
 }
 
-// hasUpToDateWriter reports whether a voting node has a NameNode's segment open, with all committed edits.
-//
-// A node that was cut off keeps its segment open, and does not know that it is behind. So the NameNodes must not contradict
-// it: some NameNode may be active, and is not ahead of the node. A NameNode that writes to a single node is only ever
-// ahead by edits that it has not acknowledged.
-func (d Diagnosis) hasUpToDateWriter() bool {
+// hasAllEditsOf reports whether a voting node has a segment open with all edits of the active NameNode. A NameNode that writes
+// to a single node is only ever ahead of it by edits that it has not acknowledged.
+func (d Diagnosis) hasAllEditsOf(active admin.NameNode) bool {
 	committed := d.Polls.First.Committed()
-	for _, n := range d.NameNodesIn(admin.NameNodeActive) {
-		if n.OwnList == nil || len(n.OwnList.Addresses) > 1 {
-			committed = max(committed, n.LastTxID)
-		}
+	if len(active.OwnList.Addresses) > 1 {
+		committed = max(committed, active.LastTxID)
 	}
-	isUpToDate := func(n Node) bool { return n.Votes && n.Writing == admin.WritingYes && n.Last >= committed }
-	return !d.NoneActive() && slices.ContainsFunc(d.Nodes, isUpToDate)
+	return slices.ContainsFunc(d.Nodes, func(n Node) bool { return n.Votes && n.Writing == admin.WritingYes && n.Last >= committed })
 }
 
 // LackingLastEdits returns the nodes that have a corrupt in-progress segment, or know of a committed txid that no node has.

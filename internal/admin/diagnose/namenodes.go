@@ -57,7 +57,7 @@ func findStandbyAhead(d Diagnosis) []Finding {
 // findActiveAhead finds an active NameNode that has edits which a majority lacks. It has not noticed that, because it has
 // been idle since the nodes were reverted. A lone NameNode reads those edits from its own directory when it restarts.
 func findActiveAhead(d Diagnosis) []Finding {
-	if !d.HasSeveralCandidates() || findForeignNameNode(d) != nil {
+	if !d.hasSeveralCandidates() || findForeignNameNode(d) != nil {
 		return nil
 	}
 	for _, n := range d.NameNodesIn(admin.NameNodeActive) {
@@ -97,7 +97,7 @@ func (d Diagnosis) standbyAhead() (furthest admin.NameNode, found bool) {
 		if atSegmentStart && n.CheckpointTxID < n.LastTxID {
 			continue
 		}
-		if n.ClusterID == d.namespace().ClusterID && n.LastTxID > furthest.LastTxID && d.loss(n).Nodes != nil {
+		if n.ClusterID == d.ClusterID() && n.LastTxID > furthest.LastTxID && d.loss(n).Nodes != nil {
 			furthest = n
 			found = true
 		}
@@ -178,9 +178,8 @@ func FindSegmentClosed(d Diagnosis) []Finding {
 		return nil
 	}
 	closed := d.Count(func(n Node) bool {
-		interrupted := n.Segment > 0 && n.Promised == n.Writer
 		missedStart := n.VotingState() == quorum.VotesWithEdits && n.Last < active[0].Segment
-		return n.Writing == admin.WritingNo && (interrupted || missedStart)
+		return n.hasClosedSegment() || (n.Writing == admin.WritingNo && missedStart)
 	})
 	if len(d.Nodes)-closed >= d.Majority {
 		return nil
@@ -188,6 +187,11 @@ func FindSegmentClosed(d Diagnosis) []Finding {
 	f := Finding{NameNode: active[0], transient: true}
 	return f.describe("NameNode %s is active, but %d of %d nodes no longer have its segment open: it will abort at its next edit or roll",
 		active[0].Name(), closed, len(d.Nodes))
+}
+
+// hasClosedSegment reports whether the node has closed the last writer's segment after a restart or an error.
+func (n Node) hasClosedSegment() bool {
+	return n.Writing == admin.WritingNo && n.Segment > 0 && n.Promised == n.Writer
 }
 
 func findUnknownWriter(d Diagnosis) []Finding {
@@ -213,7 +217,7 @@ func findNoActive(d Diagnosis) []Finding {
 func findNoStandby(d Diagnosis) []Finding {
 	mayBeActive := d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown)
 	standbys := d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeStarting)
-	if len(mayBeActive) != 1 || len(d.NameNodesIn(admin.NameNodeDown)) == 0 || len(standbys) > 0 {
+	if len(mayBeActive) != 1 || d.NoneActive() || len(d.NameNodesIn(admin.NameNodeDown)) == 0 || len(standbys) > 0 {
 		return nil
 	}
 	if n := mayBeActive[0]; n.State == admin.NameNodeUnknown {

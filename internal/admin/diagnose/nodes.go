@@ -24,13 +24,8 @@ type Node struct {
 	Problems []string   `json:"problems"`
 	Faults   fault.List `json:"faults"`
 
-	// outBySegments is set if the node's HTTP endpoints could not be read, but its RPC responses show that it is out of
-	// the quorum: although there is a writer, the node is behind, or neither poll found a segment open on it.
-	outBySegments bool
 	// catchingUp is set if the node is about to download the segments in Gaps, or is downloading them.
 	catchingUp bool
-	// growing is set if the node has received edits between the polls.
-	growing bool
 }
 
 // WorstFault returns the fault that should be fixed first, or the zero value if the node has none.
@@ -47,9 +42,15 @@ func (n Node) HasFaultKind(kinds ...fault.Kind) bool {
 
 func (n Node) hasFault() bool { return len(n.Faults) > 0 }
 
-// mayBeUsed reports whether the writer may be sending edits to the node. That includes a node that only seems to be behind, as when
-// another node reports a wrong committed txid.
-func (n Node) mayBeUsed() bool { return n.InQuorum || n.Writing == admin.WritingYes }
+// MayServeWriter reports whether the writer may be sending edits to the node. A node that merely does not respond to this command may
+// still respond to the NameNode, and one may only seem to be behind, as when another node reports a wrong committed txid.
+func (n Node) MayServeWriter() bool {
+	isUnknown := n.Error != "" && !n.ConnectionRefused && !n.TwoInProgress && !n.Broken
+	return n.InQuorum || n.Dependable || n.Writing == admin.WritingYes || isUnknown
+}
+
+// Names returns the addresses of the nodes as an English list.
+func Names(nodes []Node) string { return joinNames(Addresses(nodes)) }
 
 // Addresses returns the RPC addresses of the nodes.
 func Addresses(nodes []Node) []string {
@@ -78,10 +79,6 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		if n.Formatted {
 			n.Lag = max(int64(writer.Last-n.Last), 0)
 		}
-		first := d.firstResponse(n.Address)
-		closed := first.Writing == admin.WritingNo && n.Writing == admin.WritingNo
-		n.outBySegments = n.OnlyByRPC() && !d.Idle && (closed || n.Lag > 0)
-		n.growing = first.Listed && n.Last > first.Last
 		n.catchingUp = d.willDownloadGaps(n)
 		n.addReportedFaults(writer, namespace)
 		n.addRelativeFaults(namespace, loss)
@@ -144,14 +141,16 @@ func (n *Node) addRelativeFaults(namespace admin.Namespace, loss quorum.Loss) {
 // IsCatchingUp reports whether the node lacks segments only because its download of them is not due or not finished yet.
 func (n Node) IsCatchingUp() bool { return n.catchingUp }
 
-// willDownloadGaps reports whether other nodes have what n lacks, and n has not finished a sync round since its newest gap appeared.
+// willDownloadGaps reports whether other nodes have what n lacks, and n has not had the time to download it.
 func (d Diagnosis) willDownloadGaps(n Node) bool {
 	isLost := func(gap storage.Range) bool { return len(gap.Without(d.intactSegments())) > 0 }
 	if len(n.Gaps) == 0 || n.Health == nil || n.Health.Sync == nil || slices.ContainsFunc(n.Gaps, isLost) {
 		return false
 	}
-	precedesOpen := n.Gaps[len(n.Gaps)-1].Last == n.Segment-1
-	return n.Health.RoundIsPending(precedesOpen)
+	newest := n.Gaps[len(n.Gaps)-1]
+	later := slices.DeleteFunc(slices.Clone(n.Segments), func(r storage.Range) bool { return r.First < newest.First })
+	// The roll that reveals a gap is often followed by another, from the unit or from an operator.
+	return n.Health.RoundIsPending(len(later) <= 2, n.Clock)
 }
 
 // LacksJournal reports whether the node responds, and has no formatted directory for the journal.
@@ -207,26 +206,37 @@ func findListedTwice(d Diagnosis) []Finding {
 	return nil
 }
 
-func findUndependableNodes(d Diagnosis) []Finding {
-	return nodeFindings(d.Select(func(n Node) bool { return !n.Dependable }))
-}
-
-// findDeniedSegments finds the nodes that list a segment which they may not read. Unlike other minor faults, that can keep a
-// NameNode from starting.
-func findDeniedSegments(d Diagnosis) []Finding {
-	return nodeFindings(d.Select(func(n Node) bool { return n.HasFaultKind(fault.SegmentDenied) }))
-}
-
-func findDegradedNodes(d Diagnosis) []Finding {
-	return nodeFindings(d.Select(func(n Node) bool { return n.Dependable && n.hasFault() }))
-}
-
-// nodeFindings returns a finding without a text, because each node lists its own problems.
-func nodeFindings(nodes []Node) []Finding {
+// findUnknownHosts finds the nodes whose names do not resolve. A NameNode resolves all names whenever it starts or changes its state.
+func findUnknownHosts(d Diagnosis) []Finding {
+	nodes := d.Select(func(n Node) bool { return n.NoSuchHost })
 	if len(nodes) == 0 {
 		return nil
 	}
-	return []Finding{{Nodes: nodes}}
+	text := `the name of %s does not resolve, so a NameNode can neither start nor become active ("Unable to construct journal")`
+	if len(d.NameNodesIn(admin.NameNodeActive)) > 0 {
+		text += ". Do not fail over, and do not restart a NameNode"
+	}
+	return Finding{Nodes: nodes}.describe(text, Names(nodes))
+}
+
+// RepairCanWait reports whether the NameNodes come before an undependable node, which may never return. While HDFS works, only a node
+// that is down or does not respond waits. Otherwise each node does, provided that a majority is ready and the node has no edits that it lacks.
+func (d Diagnosis) RepairCanWait(n Node) bool {
+	if len(d.NameNodesIn(admin.NameNodeActive)) > 0 && FindSegmentClosed(d) == nil {
+		return n.HasFaultKind(fault.Silent, fault.NotRunning) && d.Dependable() >= d.Majority
+	}
+	mayBeNeeded := len(d.BlockingRecovery()) > 0 || len(d.missingFrom(max(logStart(d.Polls.Now), 1))) > 0
+	return !lacksMajority(d) && (!n.Reachable || !mayBeNeeded)
+}
+
+// findNodes returns a rule's function that finds the matching nodes. The finding has no text, because each node lists its own problems.
+func findNodes(match func(Diagnosis, Node) bool) func(Diagnosis) []Finding {
+	return func(d Diagnosis) []Finding {
+		if nodes := d.Select(func(n Node) bool { return match(d, n) }); len(nodes) > 0 {
+			return []Finding{{Nodes: nodes}}
+		}
+		return nil
+	}
 }
 
 // NodesAt returns the nodes with the given addresses.

@@ -72,12 +72,12 @@ func (d Diagnosis) nameNodesNote() string {
 // zkfcNote mentions the ZKFCs that seem to be stopped. That is no fault, because a firewall can refuse connections too. During
 // a repair they are stopped on purpose, and could activate an outdated NameNode.
 func (d Diagnosis) zkfcNote() string {
-	stopped := admin.WithZKFC(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeStandby), admin.ZKFCStopped)
-	if len(stopped) == 0 {
+	stopped := admin.WithZKFC(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeStandby), admin.ZKFCRefuses)
+	if len(stopped) == 0 || !stopped[0].AutomaticFailover {
 		return ""
 	}
 	note := "the ZKFC of " + admin.Names(stopped) + " refuses connections"
-	if len(d.Findings) == 0 {
+	if !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.Text != "" }) {
 		note += ", so THERE MAY BE NO AUTOMATIC FAILOVER: see troubleshooting.md#stop-and-start-the-zkfcs"
 	}
 	return note

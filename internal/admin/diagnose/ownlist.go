@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/fault"
 	"gojn/jnserver/quorum"
 )
 
@@ -52,12 +51,9 @@ func (d Diagnosis) WithOtherLists() []admin.NameNode {
 func countUsableNodes(n admin.NameNode, running []Node) int {
 	count := n.OwnList.OthersUp
 	for _, node := range running {
-		if !slices.Contains(n.OwnList.Shared, node.Peer) {
-			continue
-		}
 		// A failover starts a new segment, so a standby can also use a node that is waiting for the next roll.
-		usableAfterFailover := n.State != admin.NameNodeActive && node.WorstFault().Kind == fault.AwaitsRoll
-		if node.Dependable || usableAfterFailover {
+		isUsable := node.Dependable || (n.State != admin.NameNodeActive && node.isReady())
+		if isUsable && slices.Contains(n.OwnList.Shared, node.Peer) {
 			count++
 		}
 	}

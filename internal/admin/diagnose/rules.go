@@ -16,6 +16,7 @@ type Cause string
 // The causes. The comments name the fields of Finding that are set.
 const (
 	ListedTwice       Cause = "a node is listed twice"
+	UnknownHost       Cause = "the name of a node does not resolve"   // Nodes
 	Formatted         Cause = "the journal was formatted"             // Undo
 	ForeignNameNode   Cause = "a NameNode belongs to another cluster" // NameNode
 	AllWiped          Cause = "all nodes were wiped"
@@ -85,9 +86,10 @@ type rule struct {
 	always bool
 }
 
-// rules lists the rules in the order in which an operator should resolve their findings. Faults of JournalNodes come
-// before findings that call for starting a NameNode, except for minor faults that do not hinder a NameNode.
+// rules lists the rules in the order in which an operator should resolve their findings. The rule for UndependableNodes appears
+// twice, because some repairs must not hold up the NameNodes.
 var rules = []rule{
+	{cause: UnknownHost, find: findUnknownHosts},
 	{cause: ListedTwice, find: findListedTwice, severe: true},
 	{cause: Formatted, find: findFormat, endangers: true, severe: true},
 	{cause: ForeignNameNode, find: findForeignNameNode, severe: true},
@@ -101,12 +103,14 @@ var rules = []rule{
 	{cause: RefusedGap, find: findRefusedGap, unless: Diagnosis.HasWriter, endangers: true, always: true},
 	{cause: MayLackEdits, find: findMayLackEdits, endangers: true},
 	{cause: Diverged, find: findConflict, severe: true},
-	{cause: Hole, find: findHoleWithoutImage, unless: awaitsCopiedFiles, severe: true},
+	// Without a later fsimage, the edits of a hole may exist only in the active NameNode's memory.
+	{cause: Hole, find: findHole, unless: func(d Diagnosis) bool { return awaitsCopiedFiles(d) || d.hasImageAfterHoles() }, severe: true},
 
 	{cause: Deposed, find: findDeposed},
 	{cause: DeadActive, find: findDeadActive, unless: lacksMajority}, // A JournalNode has often died with the same machine.
-	{cause: UndependableNodes, find: findUndependableNodes},
-	{cause: DeniedSegments, find: findDeniedSegments},
+	{cause: UndependableNodes, find: findNodes(func(d Diagnosis, n Node) bool { return !n.Dependable && !d.RepairCanWait(n) })},
+	// Unlike other minor faults, a segment that a node may not read can keep a NameNode from starting.
+	{cause: DeniedSegments, find: findNodes(func(_ Diagnosis, n Node) bool { return n.HasFaultKind(fault.SegmentDenied) })},
 	{cause: NamespaceConflict, find: findNamespaceConflict},
 	{cause: SegmentClosed, find: FindSegmentClosed},
 	{cause: Purged, find: findPurged},
@@ -115,10 +119,11 @@ var rules = []rule{
 	{cause: RefusedAgain, find: findRefusedAgain, unless: Diagnosis.HasWriter},
 	{cause: UnknownWriter, find: findUnknownWriter, unless: lacksMajority},
 	{cause: NoActive, find: findNoActive, unless: lacksMajority},
-	{cause: Hole, find: findHoleBeforeImage, unless: lacksMajority},
+	{cause: Hole, find: findHole, unless: func(d Diagnosis) bool { return lacksMajority(d) || !d.hasImageAfterHoles() }},
 	{cause: StandbyCannotRead, find: findStandbyCannotRead, unless: lacksMajority},
 	{cause: NoStandby, find: findNoStandby, unless: lacksMajority},
-	{cause: DegradedNodes, find: findDegradedNodes},
+	{cause: UndependableNodes, find: findNodes(func(d Diagnosis, n Node) bool { return !n.Dependable && d.RepairCanWait(n) })},
+	{cause: DegradedNodes, find: findNodes(func(_ Diagnosis, n Node) bool { return n.Dependable && n.hasFault() })},
 }
 
 func applyRules(d Diagnosis) []Finding {
@@ -149,5 +154,5 @@ func awaitsCopiedFiles(d Diagnosis) bool {
 	})
 }
 
-// lacksMajority reports whether too few nodes are dependable, which by itself explains why no NameNode is active.
-func lacksMajority(d Diagnosis) bool { return d.Dependable() < d.Majority }
+// lacksMajority reports whether too few nodes are ready, which by itself explains why no NameNode is active.
+func lacksMajority(d Diagnosis) bool { return d.Ready() < d.Majority }

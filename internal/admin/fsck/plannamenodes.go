@@ -6,47 +6,47 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/status"
+	"gojn/storage"
 )
 
-// checkNameNodes cancels a plan that restores the node's vote while a ZKFC could activate a NameNode that lacks edits. With
-// AcceptLoss it only warns. It also warns if diverged edits are discarded while a NameNode may have them in memory.
+// checkNameNodes cancels a plan that restores the node's vote or discards diverged edits, if a ZKFC could then activate the wrong
+// NameNode. A dry run reports the refusal, but still shows the plan.
 func (p *plan) checkNameNodes(ctx context.Context) {
+	var err error
 	if p.facts.Dropped {
-		p.warnIfRunning(p.Cluster.PollNameNodes(ctx, p.view.journal))
+		err = p.checkDiscard(p.Cluster.PollNameNodes(ctx, p.view.journal))
 	}
-	if !p.restoresVote {
-		return
+	if err == nil && p.restoresVote {
+		var d diagnose.Diagnosis
+		if d, err = status.Diagnose(ctx, p.Cluster, p.view.journal); err == nil {
+			err = d.CheckVote(p.view.self, p.facts.MayLackEdits(p.dir.last), p.ZKFCsStopped)
+		}
 	}
-	d, err := status.Diagnose(ctx, p.Cluster, p.view.journal)
-	if err != nil {
-		p.warnf("cannot check that the ZKFCs are stopped: %v", err)
-		return
-	}
-	warnings, err := d.CheckVote(p.view.self, p.facts.MayLackEdits(p.dir.last))
-	for _, warning := range warnings {
-		p.warnf("%s", warning)
-	}
+	const next = "when the ZKFCs are stopped, run this command again"
 	switch {
 	case err == nil:
-	case p.AcceptLoss:
-		p.warnf("%v", err)
+	case p.DryRun:
+		p.refusef(storage.Range{}, next, "%v", err)
 	default:
-		p.cancelf("start the node, and run 'journalnode status'", "%v", err)
+		p.cancelf(next, "%v", err)
 	}
 }
 
-func (p *plan) warnIfRunning(nameNodes []admin.NameNode) {
+// checkDiscard returns an error if a ZKFC is running. It only warns of a NameNode, which may be writing the edit log that is kept.
+func (p *plan) checkDiscard(nameNodes []admin.NameNode) error {
 	const risk = "a NameNode that has the discarded edits must not become active"
+	if zkfcs := admin.WithZKFC(nameNodes, admin.ZKFCRunning); len(zkfcs) > 0 {
+		return fmt.Errorf("%s. Stop the ZKFC of %s", risk, admin.Names(zkfcs))
+	}
 	if len(nameNodes) == 0 {
 		p.warnf("the site files name no NameNodes, so the command cannot check that they are stopped: %s", risk)
-	}
-	if zkfcs := admin.WithZKFC(nameNodes, admin.ZKFCRunning); len(zkfcs) > 0 {
-		p.warnf("the ZKFC of %s is running, but %s", admin.Names(zkfcs), risk)
 	}
 	if running := slices.DeleteFunc(nameNodes, func(n admin.NameNode) bool { return !n.IsRunning() }); len(running) > 0 {
 		p.warnf("NameNode %s is running, but %s", admin.Names(running), risk)
 	}
+	return nil
 }
 
 func (p *plan) warnf(format string, args ...any) {

@@ -29,6 +29,8 @@ type Repair struct {
 	// DryRun computes the plan without executing it. AcceptLoss permits steps that may lose edits. WentBack declares
 	// that the directory was restored from an old copy.
 	DryRun, AcceptLoss, WentBack bool
+	// ZKFCsStopped is set if the operator has passed diagnose.ConfirmZKFCs.
+	ZKFCsStopped bool
 	// HistoryOf names the node whose edit log replaces the local one where the two diverge.
 	HistoryOf string
 	Progress  admin.Progress

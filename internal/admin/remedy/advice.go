@@ -17,15 +17,11 @@
 package remedy
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
-	"gojn/internal/admin/diagnose"
-	"gojn/internal/base/shell"
 	"gojn/internal/fault"
 	"gojn/jnserver/quorum"
 )
@@ -46,21 +42,6 @@ type Step struct {
 	Note    string `json:"note,omitempty"`
 	// Chained is set if the command may run only after the previous one has succeeded.
 	Chained bool `json:"-"`
-	// needsDir is set if the step asks the operator to fill in a node's edits directory.
-	needsDir bool
-}
-
-// MarshalJSON includes in the command the shell functions that it calls, so that a script can run each command in a new shell.
-func (s Step) MarshalJSON() ([]byte, error) {
-	if functions := shell.OwnerFunctions(); functions.NeededBy(s.Command) != "" {
-		s.Command = "{ " + functions.Standalone(s.Command) + "; }"
-	}
-	type plain Step
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	err := encoder.Encode(plain(s))
-	return text.Bytes(), err
 }
 
 // A Question is a decision that is left to the operator.
@@ -78,7 +59,8 @@ type Section string
 // The sections of the manual to which questions refer.
 const (
 	StopNode        Section = fault.StopNodeSection
-	HiddenZKFC      Section = "troubleshooting.md#a-zkfc-cannot-be-reached"
+	UnknownHost     Section = "troubleshooting.md#unable-to-construct-journal"
+	Retire          Section = "operations.md#retire-a-nameservice"
 	RestartNameNode Section = "troubleshooting.md#restart-a-namenode"
 	SaveNamespace   Section = "troubleshooting.md#save-the-namespace"
 	Bootstrap       Section = "troubleshooting.md#bootstrap-a-namenode"
@@ -113,8 +95,7 @@ func (a Advice) Lines() []string {
 	var lines []string
 	for i, step := range a.Next {
 		if i == 0 || step.On != a.Next[i-1].On {
-			lines = append(lines, heading(step.On))
-			lines = append(lines, functionLines(a.Next[i:])...)
+			lines = append(lines, strings.TrimSuffix("next, on "+step.On, ", on ")+":")
 		}
 		line := "    " + step.Command
 		if i+1 < len(a.Next) && a.Next[i+1].Chained {
@@ -131,26 +112,15 @@ func (a Advice) Lines() []string {
 	return lines
 }
 
-// functionLines returns the definitions of the shell functions that the steps below the first heading call.
-func functionLines(steps []Step) (lines []string) {
-	commands := ""
-	for i := 0; i < len(steps) && steps[i].On == steps[0].On; i++ {
-		commands += steps[i].Command + "\n"
-	}
-	for line := range strings.Lines(shell.OwnerFunctions().NeededBy(commands)) {
-		lines = append(lines, "    "+strings.TrimSuffix(line, "\n"))
-	}
-	return lines
-}
-
-func heading(hosts string) string {
-	if hosts == "" {
-		return "next:"
-	}
-	return "next, on " + hosts + ":"
-}
-
 func (a Advice) isEmpty() bool { return len(a.Next) == 0 && a.Question == nil }
+
+// or returns other if the advice is empty.
+func (a Advice) or(other Advice) Advice {
+	if a.isEmpty() {
+		return other
+	}
+	return a
+}
 
 // run returns the advice to run the steps on the hosts, each only if the previous one has succeeded.
 func run(hosts string, steps ...Step) Advice {
@@ -161,8 +131,10 @@ func run(hosts string, steps ...Step) Advice {
 	return Advice{Next: steps}
 }
 
-// asOwner returns a command that runs as the owner of dir, which must be quoted already.
-func asOwner(dir, command string) string { return "as_owner " + dir + " " + command }
+// asOwner returns a command that runs as the owner of dir, which must be quoted already. The owner may paste it too.
+func asOwner(dir, command string) string {
+	return "$([ $(id -u) != 0 ] || stat -Lc 'runuser -u %U --' " + dir + ") " + command
+}
 
 // ask returns advice that consists of a question.
 func ask(section Section, format string, args ...any) Advice {
@@ -176,5 +148,3 @@ func (a Advice) thenAsk(section Section, format string, args ...any) Advice {
 }
 
 func joinNames(names []string) string { return english.WordSeries(names, "and") }
-
-func nodeNames(nodes []diagnose.Node) string { return joinNames(diagnose.Addresses(nodes)) }

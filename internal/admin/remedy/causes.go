@@ -39,10 +39,15 @@ type adviser struct {
 // Advise returns the advice for the first finding that can be resolved now. The advice is empty only if nothing is wrong.
 func Advise(d diagnose.Diagnosis, facts Facts) Advice {
 	a := adviser{Diagnosis: d, Facts: facts}
+	retired := d.Select(func(n diagnose.Node) bool { return n.Health != nil && !n.Health.RetiredAt.IsZero() })
 	var advice Advice
+	if len(retired) > 0 && !d.OK() {
+		advice = ask(Retire, "%s is marked as retired on %s. Is its nameservice gone? If so, mark it on each gojn node, and remove "+
+			"it from the site files. If not, remove gojn.retired from its directory on those nodes.", d.Journal, diagnose.Names(retired))
+	}
 	for _, f := range d.Findings {
 		if advice.isEmpty() {
-			advice = a.warnAboutChoice(f, a.forFinding(f))
+			advice = a.afterStartingNodes(a.warnAboutChoice(f, a.forFinding(f)))
 		}
 	}
 	advice = a.afterStoppingZKFCs(advice)
@@ -73,6 +78,9 @@ var showNodeList = Step{Command: "hdfs getconf -confKey dfs.namenode.shared.edit
 
 func (a adviser) forFinding(f diagnose.Finding) Advice {
 	switch f.Cause {
+	case diagnose.UnknownHost:
+		return ask(UnknownHost, "Can you put the name of %s back into DNS, or into /etc/hosts here and on each NameNode's host? "+
+			"If its machine is lost, any unused address will do.", diagnose.Names(f.Nodes))
 	case diagnose.ListedTwice:
 		return onAnyHost(fault.Fault{Kind: fault.ListedTwice})
 	case diagnose.Formatted:
@@ -172,8 +180,8 @@ func (a adviser) forFormat(plan quorum.LikelyUndo) Advice {
 		return ask(Format, "Was the format a mistake, and can you afford to lose all changes since the format?")
 	case len(plan.Left) == 0:
 		return ask(Format, "Was the format a mistake?")
-	case !plan.MajorityRestored && slices.ContainsFunc(a.NameNodes, admin.NameNode.IsRunning):
-		return ask(Format, "Undoing the format cannot continue while a NameNode of %s is running. May all its NameNodes be stopped?",
+	case !plan.MajorityRestored && (slices.ContainsFunc(a.NameNodes, admin.NameNode.IsRunning) || a.seesZKFC()):
+		return ask(Format, "Undoing the format cannot continue while a NameNode or ZKFC of %s is running. May all of them be stopped?",
 			a.Journal)
 	}
 	undo := func(dir string) fault.Remedy {
@@ -204,7 +212,7 @@ func (a adviser) forOverlap(f diagnose.Finding) Advice {
 		return fault.Remedy{Command: fmt.Sprintf("journalnode edits dump --from %d %s", overwritten.First, inCurrent(dir, f.Overlap.Older))}
 	}
 	return a.onNodes(f.Nodes[:1], dump).thenAsk(Overlap, "The older of the overlapping segments is on %s. May its txids %s be discarded?",
-		nodeNames(f.Nodes), overwritten)
+		diagnose.Names(f.Nodes), overwritten)
 }
 
 func (a adviser) forLostEdits(f diagnose.Finding) Advice {
@@ -213,7 +221,7 @@ func (a adviser) forLostEdits(f diagnose.Finding) Advice {
 	case f.Loss.Overwritten || writing:
 		return run("", Step{Command: "journalnode fsck"}).thenAsk(Diverged,
 			"A NameNode has written to %s since they lost data. Which edit log is correct? Do not stop a node until you know.",
-			nodeNames(f.Nodes))
+			diagnose.Names(f.Nodes))
 	case len(f.Loss.Holders) > 0:
 		return a.onNodes(f.Nodes, repair)
 	case len(a.BlockingRecovery()) == 0: // A repair would find nothing to do.

@@ -13,10 +13,7 @@ import (
 // forMayLackEdits repairs nodes until a NameNode could become active, and then asks which one. It always returns advice, so that
 // no later finding can choose a NameNode.
 func (a adviser) forMayLackEdits() Advice {
-	advice := a.repairMajority()
-	if advice.isEmpty() {
-		advice = a.askWhichWasActiveLast()
-	}
+	advice := a.repairMajority().or(a.askWhichWasActiveLast())
 	hole := slices.IndexFunc(a.Findings, func(f diagnose.Finding) bool { return f.Cause == diagnose.Hole })
 	if advice.Question == nil || hole < 0 {
 		return advice
@@ -51,11 +48,8 @@ func (a adviser) forRefusedGap() Advice {
 	if a.Has(diagnose.MayLackEdits) {
 		return Advice{}
 	}
-	if advice := a.repairMajority(); !advice.isEmpty() {
-		return advice
-	}
-	return a.withNodesStarted(ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied edits that a rollback, "+
-		"a format or a recovery discarded?"))
+	return a.repairMajority().or(a.withNodesStarted(ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied "+
+		"edits that a rollback, a format or a recovery discarded?")))
 }
 
 // repairMajority returns the advice for the faulty nodes if no NameNode could become active without them.
@@ -72,6 +66,21 @@ func (a adviser) withNodesStarted(question Advice) Advice {
 	return question
 }
 
+// afterStartingNodes puts an attempt to start the stopped nodes before advice that does not wait for them. They may never start. But
+// if they do, they may show that the other nodes were reverted.
+func (a adviser) afterStartingNodes(advice Advice) Advice {
+	stopped := slices.DeleteFunc(a.nodesWithWorstFault(fault.NotRunning), func(n diagnose.Node) bool { return !a.RepairCanWait(n) })
+	start := a.onNodes(stopped, a.startNode).Next
+	if advice.isEmpty() || len(start) == 0 || slices.ContainsFunc(advice.Next, func(s Step) bool { return s.On == start[0].On }) {
+		return advice
+	}
+	for i := range start {
+		start[i].Note += ". If it starts, skip the rest and run 'journalnode status' again"
+	}
+	advice.Next = append(start, advice.Next...)
+	return advice
+}
+
 // warnAboutChoice extends the question about a finding that must be resolved before a more dangerous one, because its answer may
 // make a NameNode active.
 func (a adviser) warnAboutChoice(f diagnose.Finding, advice Advice) Advice {
@@ -81,25 +90,22 @@ func (a adviser) warnAboutChoice(f diagnose.Finding, advice Advice) Advice {
 	return advice
 }
 
-// afterStoppingZKFCs returns the steps that stop the ZKFCs in place of the given advice, if a ZKFC that runs could activate the wrong
-// NameNode. That includes any repair that could restore a majority, because the repair would refuse. A ZKFC that cannot be reached
-// can never be seen to stop, so its step precedes the advice instead.
+// mayRestoreMajority reports whether a repair may let a ZKFC activate a NameNode.
+func (a adviser) mayRestoreMajority() bool { return a.MayHaveZKFCs() && a.Ready() < a.Majority }
+
+// afterStoppingZKFCs puts the steps that stop the ZKFCs before the advice, if one could activate the wrong NameNode. Nothing shows
+// that a ZKFC is stopped, so the steps appear every time. While one is seen to run, they replace the advice.
 func (a adviser) afterStoppingZKFCs(advice Advice) Advice {
 	// The remedies for a format and a missed rollback stop the outdated NameNode, and may have to leave a writer alone.
-	endangered := a.EndangersEdits() && !a.Has(diagnose.Formatted, diagnose.MissedRollback)
-	restoresMajority := advice.StopsNode && a.Dependable() < a.Majority
-	if !a.HasSeveralCandidates() || (!endangered && !restoresMajority) {
+	endangered := a.MayHaveZKFCs() && a.EndangersEdits() && !a.Has(diagnose.Formatted, diagnose.MissedRollback)
+	if restores := advice.StopsNode && a.mayRestoreMajority(); !endangered && !restores {
 		return advice
 	}
-	stop := a.stopZKFCs(admin.WithZKFC(a.NameNodes, admin.ZKFCRunning, admin.ZKFCHidden))
-	if len(admin.WithZKFC(a.NameNodes, admin.ZKFCRunning)) > 0 {
-		return stop
+	if a.seesZKFC() {
+		return a.stopZKFCs()
 	}
-	running := slices.DeleteFunc(admin.WithZKFC(a.NameNodes, admin.ZKFCHidden), func(n admin.NameNode) bool { return !n.IsRunning() })
-	if restoresMajority && len(running) > 0 {
-		return stop.thenAsk(HiddenZKFC, "The ZKFC of %s cannot be reached from here, so a repair refuses while that NameNode runs. "+
-			"Which NameNode was active last, and does its directory still exist?", admin.Names(running))
-	}
-	advice.Next = append(stop.Next, advice.Next...)
+	advice.Next = append(a.stopZKFCs().Next, advice.Next...)
 	return advice
 }
+
+func (a adviser) seesZKFC() bool { return len(admin.WithZKFC(a.NameNodes, admin.ZKFCRunning)) > 0 }

@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -61,11 +62,8 @@ func (a adviser) saveNamespace(n admin.NameNode) Advice {
 			"NameNode %s must save its namespace, but would abort if another NameNode has taken over. Has there been a failover?", n.Name())
 	}
 	if err := a.CheckRoll(); n.State == admin.NameNodeActive && err != nil { // Saving rolls the edits.
-		if first := a.forNodes(a.nodesWithWorstFault(fault.NotRunning)); !first.isEmpty() {
-			return first
-		}
-		return ask(SaveNamespace, "NameNode %s must save its namespace, but %v. Is a save already in progress? "+
-			"Do not restart the NameNode.", n.Name(), err)
+		return a.forNodes(a.nodesWithWorstFault(fault.NotRunning)).or(ask(SaveNamespace,
+			"NameNode %s must save its namespace, but %v. Is a save already in progress? Do not restart the NameNode.", n.Name(), err))
 	}
 	command := DFSAdmin(n.Address) // With the nameservice, dfsadmin would call all NameNodes.
 	if n.SafeMode {
@@ -133,7 +131,7 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 			"A bootstrap would delete its rollback fsimage: can you afford that?", target.Name())
 	}
 	return run(a.hostOf(target),
-		Step{Command: "ls OWN_DIR/current/VERSION",
+		Step{Command: asOwner("OWN_DIR", "ls OWN_DIR/current/VERSION"),
 			Note: "replace OWN_DIR with dfs.namenode.name.dir; if dfs.namenode.edits.dir is separate, back it up first"},
 		Step{Command: "systemctl stop " + NameNodeUnit},
 		Step{Command: "cp -a OWN_DIR/. OWN_DIR.$(date +%s)"},
@@ -145,9 +143,7 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 // next NameNode chooses its epoch from the first majority that responds, so every majority must contain a node that
 // reports the higher promise. A gojn node relays the promises of its peers, but a Java JournalNode does not.
 func (a adviser) failOver(node diagnose.Node) Advice {
-	ready := a.Count(func(n diagnose.Node) bool {
-		return n.Dependable || n.WorstFault().Kind == fault.PromisedMore || n.WorstFault().Kind == fault.AwaitsRoll
-	})
+	ready := a.Ready() + len(a.nodesWithWorstFault(fault.PromisedMore))
 	standbyHasOtherList := len(admin.InState(a.WithOtherLists(), admin.NameNodeStandby)) > 0
 	if ready < a.Majority || standbyHasOtherList || a.NoneActive() || a.Has(diagnose.NoStandby, diagnose.MayLackEdits) {
 		return Advice{}
@@ -195,7 +191,7 @@ func (a adviser) activate() Advice {
 	case len(standbys) > 0 && standbys[0].AutomaticFailover:
 		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + ZKFCUnit,
 			Note: "if the ZKFC is already running, check its log and ZooKeeper. " +
-				"Start the other ZKFCs when 'journalnode status' exits with 0"})
+				"Start the other ZKFCs when 'journalnode status' reports no fault of a NameNode"})
 	case len(standbys) > 0:
 		return run("", Step{Command: HAAdmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
 	case len(starting) > 0:
@@ -206,42 +202,59 @@ func (a adviser) activate() Advice {
 	return a.startNameNodes()
 }
 
-// stopZKFCs returns the steps that stop the ZKFCs of the given NameNodes. Stopping that of the active NameNode causes a failover
-// while another one runs, so it comes last, and is left to the next run if another one is known to run.
-func (a adviser) stopZKFCs(nameNodes []admin.NameNode) Advice {
-	active := admin.InState(nameNodes, admin.NameNodeActive)
-	others := slices.DeleteFunc(slices.Clone(nameNodes), func(n admin.NameNode) bool { return n.State == admin.NameNodeActive })
-	if len(admin.WithZKFC(others, admin.ZKFCRunning)) > 0 {
-		active = nil
+// stopZKFCs returns the steps that stop all ZKFCs. Stopping that of the active NameNode causes a failover while another one runs,
+// so it comes last, and is left to the next run if another one is known to run.
+func (a adviser) stopZKFCs() Advice {
+	stop := func(hosts string) []Step {
+		return run(hosts, Step{Command: "systemctl stop " + ZKFCUnit, Note: "a ZKFC could activate a NameNode that lacks edits. " +
+			"Skip only a host that has no ZKFC or is switched off"}).Next
 	}
-	var advice Advice
-	for _, group := range [][]admin.NameNode{others, active} {
-		if len(group) > 0 {
-			advice.Next = append(advice.Next, Step{On: a.hostsOf(group), Command: "systemctl stop " + ZKFCUnit,
-				Note: "a ZKFC could activate a NameNode that lacks edits"})
-		}
+	active := a.NameNodesIn(admin.NameNodeActive)
+	others := slices.DeleteFunc(slices.Clone(a.NameNodes), func(n admin.NameNode) bool { return n.State == admin.NameNodeActive })
+	if len(active) == 0 || len(others) == 0 || len(admin.WithZKFC(others, admin.ZKFCRunning)) > 0 {
+		return Advice{Next: stop(cmp.Or(a.hostsOf(others), a.hostsOf(active), "each NameNode"))}
 	}
-	return advice
+	return Advice{Next: append(stop(a.hostsOf(others)), stop(a.hostsOf(active))...)}
 }
 
 // formatNewCluster returns the steps that format the journal and start the NameNodes. With -nonInteractive, each command
 // refuses if it would erase anything, and the NameNode is then not started.
 func (a adviser) formatNewCluster() Advice {
-	const format = "hdfs namenode -format -nonInteractive"
+	format := a.formatSteps()
 	if len(a.NameNodes) == 0 {
-		return run("the first NameNode's host", Step{Command: format, Note: "for a new cluster; run it as the NameNode's user"})
+		format[0].Note += "; run it as the NameNode's user"
+		return run("the first NameNode's host", format...)
 	}
-	prepareAndStart := func(nameNodes []admin.NameNode, command string) []Step {
-		return run(a.hostsOf(nameNodes),
-			Step{Command: "ls -d OWN_DIR", Note: "for a new cluster; replace OWN_DIR with dfs.namenode.name.dir, which its user must own"},
-			Step{Command: asOwner("OWN_DIR", command)},
-			Step{Command: "systemctl start " + NameNodeUnit}).Next
+	prepareAndStart := func(nameNodes []admin.NameNode, steps ...Step) []Step {
+		prepare := &steps[len(steps)-1]
+		prepare.Command = asOwner("OWN_DIR", prepare.Command)
+		exists := Step{Command: "ls -d OWN_DIR", Note: "replace OWN_DIR with dfs.namenode.name.dir, which its user must own"}
+		return run(a.hostsOf(nameNodes), slices.Concat([]Step{exists}, steps, []Step{{Command: "systemctl start " + NameNodeUnit}})...).Next
 	}
-	steps := prepareAndStart(a.NameNodes[:1], format)
+	steps := prepareAndStart(a.NameNodes[:1], format...)
 	if len(a.NameNodes) > 1 {
-		steps = append(steps, prepareAndStart(a.NameNodes[1:], "hdfs namenode -bootstrapStandby -nonInteractive")...)
+		steps = append(steps, prepareAndStart(a.NameNodes[1:], Step{Command: "hdfs namenode -bootstrapStandby -nonInteractive"})...)
 	}
 	return Advice{Next: steps}
+}
+
+// formatSteps returns steps of which the last is the format. The DataNodes serve a further nameservice only if it has their cluster's ID.
+func (a adviser) formatSteps() []Step {
+	const format = "hdfs namenode -format -nonInteractive"
+	var ids []string
+	for _, d := range a.Others {
+		if !d.IsNew() || d.Journal < a.Journal { // Of several new journals, the first creates the cluster.
+			ids = append(ids, d.ClusterID())
+		}
+	}
+	switch ids = slices.Compact(ids); {
+	case len(ids) == 0:
+		return []Step{{Command: format, Note: "for a new cluster; for a further nameservice, add -clusterId with the cluster's ID"}}
+	case len(ids) == 1 && ids[0] != "":
+		return []Step{{Command: format + " -clusterId " + shell.Quote(ids[0]), Note: "for a further nameservice of that cluster"}}
+	}
+	return []Step{{Command: `test -n "$CLUSTER_ID"`, Note: "set it to the clusterID in the VERSION file of another nameservice's NameNode"},
+		{Command: format + ` -clusterId "$CLUSTER_ID"`}}
 }
 
 // usableStandbys returns the standbys that can read the rest of the journal, the best candidate for a takeover first.

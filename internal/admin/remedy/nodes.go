@@ -47,8 +47,15 @@ func onAnyHost(f fault.Fault) Advice {
 func (a adviser) forNodes(nodes []diagnose.Node) Advice {
 	faulty := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool { return len(n.Faults) == 0 })
 	slices.SortStableFunc(faulty, func(x, y diagnose.Node) int { return fault.Compare(x.WorstFault(), y.WorstFault()) })
+	var local Advice // A host that is down may never return, so it must not hide a fault whose remedy needs no other node.
+	if len(faulty) > 0 && !faulty[0].Reachable {
+		local = a.forNodes(slices.DeleteFunc(slices.Clone(faulty), func(n diagnose.Node) bool {
+			return !slices.Contains([]fault.Kind{fault.DiskFails, fault.DiskFull, fault.NoAccess, fault.NoReserve}, n.WorstFault().Kind)
+		}))
+	}
 	for _, n := range faulty {
 		if advice := a.forNode(n); !advice.isEmpty() {
+			advice.Next = append(advice.Next, local.Next...)
 			return advice
 		}
 	}
@@ -80,15 +87,15 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 	case fault.AwaitsRoll:
 		return a.rollFor(n)
 	case fault.LacksSegments:
-		if n.IsCatchingUp() {
-			return waitForDownload(n)
-		}
 		if n.Health == nil || n.Health.Sync == nil { // An offline repair would not help: stopping the node creates a new gap.
 			return ask(NotFetched, "%s lacks segments, and may not be downloading them from the other nodes. "+
 				"Is dfs.journalnode.enable.sync set to true on that node?", n.Address)
 		}
 		if n.Health.Sync.WaitingSegments > 0 { // Only the next edit tells the node that they are committed, and HDFS may be idle.
-			return run("", append(a.roll().Next, onAnyHost(worst).Next...)...)
+			return run("", append(a.roll().Next, waitForDownload(n).Next...)...)
+		}
+		if n.IsCatchingUp() {
+			return waitForDownload(n)
 		}
 		return onAnyHost(worst)
 	case fault.Damaged:
@@ -98,7 +105,7 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 	case fault.Volatile:
 		return ask(MoveEdits, "Which directory on a disk should hold the edits of %s? Move one node at a time: "+
 			"when 'journalnode safe-to-restart' allows it, stop the node, copy its edits directory with 'cp -a', "+
-			"set dfs.journalnode.edits.dir to the copy, and start the node. Do not reboot a host before that.", nodeNames(affected))
+			"set dfs.journalnode.edits.dir to the copy, and start the node. Do not reboot a host before that.", diagnose.Names(affected))
 	case fault.Overlap: // It is resolved as a fault of the whole journal.
 		return Advice{}
 	}
@@ -224,5 +231,5 @@ func (a adviser) finishRepair(n diagnose.Node) Advice {
 
 func askForLastEdits(nodes []diagnose.Node) Advice {
 	return ask(LastEdits, "The last edits are missing or corrupt on %s, and perhaps on every node. Which NameNode was active last, and "+
-		"does its directory have those edits?", nodeNames(nodes))
+		"does its directory have those edits?", diagnose.Names(nodes))
 }

@@ -27,21 +27,23 @@ type circumstance struct {
 }
 
 var circumstances = map[string]circumstance{
-	"nothing else":                     {},
-	"a busy nameservice":               {statements: "journal busy"},
-	"a nameservice with none to spare": {statements: "journal tight; jn1 restarted"},
-	"a nameservice on one node":        {statements: "journal single; nodes 1"},
-	"ZKFC":                             {statements: "nn123 AutomaticFailover=true"},
-	"running ZKFCs":                    {statements: "nn123 AutomaticFailover=true ZKFC=running"},
-	"hidden ZKFCs":                     {statements: "nn123 AutomaticFailover=true ZKFC=hidden"},
-	"a rolling upgrade":                {statements: "option rolling-upgrade"},
-	"safe mode":                        {statements: "nn123 SafeMode=true"},
-	"a busy NameNode":                  {statements: "nn1 Error=timeout LastTxID=0 CheckpointTxID=0"},
-	"an unreachable nn1":               {statements: "nn1 State=unknown Error=timeout LastTxID=0 CheckpointTxID=0 ClusterID="},
-	"an unreachable nn2":               {statements: "nn2 State=unknown Error=timeout LastTxID=0 CheckpointTxID=0 ClusterID="},
-	"a node that is down":              {statements: "jn3 down"},
-	"a restarted node":                 {statements: "jn3 restarted"},
-	"unknown directories":              {statements: "option other-dirs"},
+	"nothing else":                      {},
+	"a busy nameservice":                {statements: "journal busy"},
+	"a nameservice with none to spare":  {statements: "journal tight; jn1 restarted"},
+	"a nameservice on one node":         {statements: "journal single; nodes 1"},
+	"ZKFC":                              {statements: "nn123 AutomaticFailover=true"},
+	"running ZKFCs":                     {statements: "nn123 AutomaticFailover=true ZKFC=running"},
+	"hidden ZKFCs":                      {statements: "nn123 AutomaticFailover=true ZKFC=hidden"},
+	"ZKFCs behind a rejecting firewall": {statements: "nn123 AutomaticFailover=true ZKFC=refuses"},
+	"a dead host":                       {statements: "jn3 silent"},
+	"a rolling upgrade":                 {statements: "option rolling-upgrade"},
+	"safe mode":                         {statements: "nn123 SafeMode=true"},
+	"a busy NameNode":                   {statements: "nn1 Error=timeout LastTxID=0 CheckpointTxID=0"},
+	"an unreachable nn1":                {statements: "nn1 State=unknown Error=timeout LastTxID=0 CheckpointTxID=0 ClusterID="},
+	"an unreachable nn2":                {statements: "nn2 State=unknown Error=timeout LastTxID=0 CheckpointTxID=0 ClusterID="},
+	"a node that is down":               {statements: "jn3 down"},
+	"a restarted node":                  {statements: "jn3 restarted"},
+	"unknown directories":               {statements: "option other-dirs"},
 	"an observer": {change: func(s *admin.Snapshot) {
 		s.NameNodes = append(s.NameNodes, admintest.NameNodes("ns1", "", "", "", admin.NameNodeObserver)[3])
 	}},
@@ -191,7 +193,8 @@ func checkMajority(d diagnose.Diagnosis, advice Advice) string {
 
 // checkHosts checks the parts of rule 4 that a single shell cannot show.
 func checkHosts(d diagnose.Diagnosis, advice Advice) string {
-	for len(advice.Next) > 0 && advice.Next[0].Command == "systemctl stop "+ZKFCUnit { // No later step is harmful if this one fails.
+	mayFail := []string{"systemctl stop " + ZKFCUnit, "systemctl start " + fault.Unit} // No later step is harmful if one of these fails.
+	for len(advice.Next) > 0 && slices.Contains(mayFail, advice.Next[0].Command) {
 		advice.Next = advice.Next[1:]
 	}
 	for i, step := range advice.Next {
@@ -217,7 +220,11 @@ func checkChoice(d diagnose.Diagnosis, advice Advice) string {
 	if !d.EndangersEdits() || d.Has(diagnose.MissedRollback) {
 		return ""
 	}
-	zkfcRuns := len(admin.WithZKFC(d.NameNodes, admin.ZKFCRunning)) > 0 && d.HasSeveralCandidates() && !d.Has(diagnose.Formatted)
+	mayRun := d.MayHaveZKFCs() && !d.Has(diagnose.Formatted)
+	if mayRun && (len(advice.Next) == 0 || advice.Next[0].Command != "systemctl stop "+ZKFCUnit) {
+		return "the advice takes the ZKFCs for stopped"
+	}
+	zkfcRuns := mayRun && len(admin.WithZKFC(d.NameNodes, admin.ZKFCRunning)) > 0
 	for _, step := range advice.Next {
 		if choosesNameNode.MatchString(step.Command) {
 			return "a step can make a NameNode active while edits are in danger"
@@ -232,9 +239,8 @@ func checkChoice(d diagnose.Diagnosis, advice Advice) string {
 // stubs replace the programs in the steps. Each prints its arguments, and fails if it is call number $FAIL or has a placeholder.
 const stubs = `exec 3>&1
 stub() { calls=$((calls+1)); echo "$*" >&3; [[ $calls != "$FAIL" && $* != *_DIR* ]] || { echo FAILED >&3; return 1; }; }
-find() { echo root; }
-for name in systemctl journalnode hdfs ls cp mv df dmesg; do eval "$name() { stub $name \"\$@\" && echo OFF; }"; done
-test() { if [[ ${FUNCNAME[1]} = as_user ]]; then builtin test "$@"; else stub test "$@"; fi; }
+stat() { :; }
+for name in systemctl journalnode hdfs ls cp mv df dmesg test; do eval "$name() { stub $name \"\$@\" && echo OFF; }"; done
 `
 
 // checkInShell checks rule 4: it runs the steps in bash as they are, and then with filled placeholders and each command failing in turn.

@@ -19,9 +19,7 @@ import (
 const editsDirPlaceholder = "EDITS_DIR"
 
 // NeedsDirs reports whether the steps have a placeholder that Facts.Dirs could fill.
-func (a Advice) NeedsDirs() bool {
-	return slices.ContainsFunc(a.Next, func(step Step) bool { return step.needsDir })
-}
+func (a Advice) NeedsDirs() bool { return slices.ContainsFunc(a.Next, hasPlaceholder) }
 
 // onNodes returns the steps that apply a remedy to the nodes.
 func (a adviser) onNodes(nodes []diagnose.Node, remedy nodeRemedy) Advice {
@@ -39,9 +37,12 @@ func (a adviser) onNodes(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 // advises repairing that writer's other nodes first or, failing that, asks for downtime.
 func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 	if a.OthersError != nil {
-		return ask(StopNode, "The repair must stop %s, but %v. Would every nameservice keep its quorum?", nodeNames(nodes), a.OthersError)
+		return ask(StopNode, "The repair must stop %s, but %v. Would every nameservice keep its quorum?", diagnose.Names(nodes), a.OthersError)
 	}
-	spare := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool { return len(a.checkStop(n).neededBy) > 0 })
+	spare := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool {
+		neededBy, _ := a.checkStop(n)
+		return len(neededBy) > 0
+	})
 	if len(spare) > 0 {
 		// A repair queries the other nodes, so stop only one node at a time, even if there is no writer.
 		steps := a.groupByHosts(spare, ", one at a time", func(n diagnose.Node) []Step { return a.stopAndApply(n, remedy) })
@@ -51,7 +52,8 @@ func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 		return Advice{}
 	}
 	var journals []string
-	for _, d := range a.checkStop(nodes[0]).neededBy {
+	neededBy, _ := a.checkStop(nodes[0])
+	for _, d := range neededBy {
 		if first := a.nestedFor(d).forNodes(d.Nodes); first.Question == nil && len(first.Next) > 0 {
 			return first
 		}
@@ -76,35 +78,33 @@ func (a adviser) allJournals() []diagnose.Diagnosis {
 	return append([]diagnose.Diagnosis{a.Diagnosis}, a.Others...)
 }
 
-// A stopCheck classifies the journals of a node by the effect of stopping the node.
-type stopCheck struct {
-	// neededBy lists the journals whose writer cannot spare the node, and sparedBy those whose writer can.
-	neededBy []diagnose.Diagnosis
-	sparedBy []string
-	// someUnaffected is set if some journal of the node is in neither list, because it has no working writer or its
-	// writer does not use the node. That journal must be excluded from safe-to-restart, which might otherwise refuse
-	// forever because of the journal's faults.
-	someUnaffected bool
-}
-
-func (a adviser) checkStop(node diagnose.Node) stopCheck {
-	isNode := func(n diagnose.Node) bool { return a.sameNode(node, n) }
-	var check stopCheck
+// checkStop returns the journals whose writer cannot spare the node, and the command that stops the node if there are none.
+//
+// If there is a working writer, the command first runs safe-to-restart. That rolls the edit log if a previously restarted node needs
+// to rejoin the quorum, and refuses if another node has failed since the steps were printed. It leaves out the journals without such
+// a writer, whose faults might make it refuse forever.
+func (a adviser) checkStop(node diagnose.Node) (neededBy []diagnose.Diagnosis, command string) {
+	var selection string
+	someUnaffected := false
 	for _, d := range a.allJournals() {
-		matches := d.Select(isNode)
-		// A node that does not respond for one journal may still be serving that journal's writer.
-		mayBeUsed := slices.ContainsFunc(matches, diagnose.Node.MayServeWriter)
-		switch {
-		case len(matches) == 0:
-		case d.HasWorkingWriter() && restart.Check(d, isNode).Safe:
-			check.sparedBy = append(check.sparedBy, d.Journal)
-		case d.HasWorkingWriter() && mayBeUsed:
-			check.neededBy = append(check.neededBy, d)
+		switch verdict := restart.Check(d, func(n diagnose.Node) bool { return a.sameNode(node, n) }); {
+		case len(verdict.Nodes) == 0:
+		case verdict.Needed:
+			neededBy = append(neededBy, d)
+		case verdict.Safe && d.HasWorkingWriter():
+			selection += " --journal " + shell.Quote(d.Journal)
 		default:
-			check.someUnaffected = true
+			someUnaffected = true
 		}
 	}
-	return check
+	const stop = "systemctl stop " + fault.Unit
+	switch {
+	case selection == "":
+		return neededBy, stop
+	case someUnaffected:
+		return neededBy, fault.SafeToStop + selection + " && " + stop
+	}
+	return neededBy, fault.SafeToStop + " && " + stop
 }
 
 // sameNode reports whether two entries in the lists of JournalNodes lead to the same process.
@@ -128,23 +128,6 @@ func (a adviser) otherWorkingJournals() []string {
 	return names
 }
 
-// stopCommand returns the command that stops the node. If there is a working writer, the command first runs
-// safe-to-restart. That rolls the edit log if a previously restarted node needs to rejoin the quorum, and refuses if
-// another node has failed since the steps were printed.
-func (c stopCheck) stopCommand() string {
-	const stop = "systemctl stop " + fault.Unit
-	if len(c.sparedBy) == 0 {
-		return stop
-	}
-	guard := fault.SafeToStop
-	if c.someUnaffected {
-		for _, journal := range c.sparedBy {
-			guard += " --journal " + shell.Quote(journal)
-		}
-	}
-	return guard + " && " + stop
-}
-
 // stopAndApply returns the steps that stop one node, apply the remedy and start the node.
 //
 // A gojn node is started even if the remedy fails: it withholds its vote where necessary, and its other journals need
@@ -153,7 +136,11 @@ func (c stopCheck) stopCommand() string {
 func (a adviser) stopAndApply(n diagnose.Node, remedy nodeRemedy) []Step {
 	dir := a.dirOn(n)
 	r := remedy(dir)
-	steps := []Step{{Command: a.checkStop(n).stopCommand()}, {Command: r.Command, Note: r.Note, Chained: true}}
+	if r.Command == repair(dir).Command && a.mayRestoreMajority() {
+		r.Note = "if it asks for " + diagnose.ConfirmZKFCs + ", add that to confirm that no ZKFC is running"
+	}
+	_, stop := a.checkStop(n)
+	steps := []Step{{Command: stop}, {Command: r.Command, Note: r.Note, Chained: true}}
 	if !n.IsGojn() {
 		votes := fmt.Sprintf("test -e %s && ! grep -s ^withheld %s",
 			inCurrent(dir, storage.PromisedName), shell.Quote(path.Join(dir, storage.VoteName)))
@@ -177,12 +164,11 @@ func hasPlaceholder(step Step) bool {
 	return strings.Contains(step.Command+step.Note, editsDirPlaceholder)
 }
 
-// explainPlaceholder sets needsDir and adds an explanation to the note if the step contains editsDirPlaceholder.
+// explainPlaceholder adds an explanation to the note if the step contains editsDirPlaceholder.
 func explainPlaceholder(step Step) Step {
 	const explanation = "replace " + editsDirPlaceholder + " with the node's dfs.journalnode.edits.dir, which the node has not reported"
 	if hasPlaceholder(step) {
 		step.Note = strings.TrimPrefix(step.Note+". "+explanation, ". ")
-		step.needsDir = true
 	}
 	return step
 }

@@ -18,7 +18,7 @@ type Verdict struct {
 	Journal string `json:"jid"`
 	Safe    bool   `json:"safe"`
 	Reason  string `json:"reason"`
-	// Needed is set if the restart is unsafe because an active NameNode is known to need the nodes, and not because a fact is missing.
+	// Needed is set if the restart is unsafe, and a NameNode that works may be writing to the nodes. Otherwise it only delays a recovery.
 	Needed bool `json:"needed,omitempty"`
 	// Nodes are the nodes that would be stopped. If there are none, the verdict is about stopping one arbitrary node.
 	Nodes []string `json:"nodes,omitempty"`
@@ -71,11 +71,7 @@ func Check(d diagnose.Diagnosis, stops func(diagnose.Node) bool) Verdict {
 	for _, n := range staying {
 		dependable = append(dependable, n.Dependable)
 		if !n.Dependable {
-			problem := n.Problems[0]
-			if n.OutBySegments() {
-				problem = "its list of segments shows that it is not receiving edits; " + problem
-			}
-			problems = append(problems, n.Address+": "+problem)
+			problems = append(problems, n.Address+": "+n.Problems[0])
 			r.Faults[n.Address] = n.WorstFault()
 		}
 	}
@@ -96,7 +92,6 @@ func Check(d diagnose.Diagnosis, stops func(diagnose.Node) bool) Verdict {
 		r.Reason = "a NameNode could not start or become active unless it has already read txids " + admin.FormatRanges(onlyCopies) +
 			": no other node has them"
 	case keepsQuorum && lostMajority != "":
-		r.Needed = len(stopping) > 0 && d.HasWriter()
 		r.Reason = lostMajority
 	case keepsQuorum && closed != nil:
 		r.Safe = len(stopping) > 0 // No node can save that NameNode, so a pre-stop hook has nothing to wait for.
@@ -117,7 +112,8 @@ func Check(d diagnose.Diagnosis, stops func(diagnose.Node) bool) Verdict {
 		r.Reason = "the active NameNode would abort at its next edit or roll: it could use only " + count
 	}
 	if !r.Safe {
-		r.Needed = r.Needed || d.KnownToNeed(stopping, staying)
+		isWorking := d.HasWorkingWriter() || (lostMajority != "" && d.HasWriter())
+		r.Needed = isWorking && slices.ContainsFunc(stopping, diagnose.Node.MayServeWriter)
 		r.Reason = strings.Join(append([]string{r.Reason}, problems...), "; ")
 	}
 	return r

@@ -95,11 +95,7 @@ func TestRestartVerdicts(t *testing.T) {
 			}
 		}
 		d := journals[0]
-		leftOut := d.Select(func(n diagnose.Node) bool { _, out := d.LeftOut()[n.Peer]; return out })
-		if unexamined := d.Unexamined(); len(unexamined) > 0 {
-			lines = append(lines, fmt.Sprint("unexamined: ", unexamined))
-		}
-		return append(lines, fmt.Sprintf("left out: %v, waiting for a roll: %v", diagnose.Addresses(leftOut), diagnose.Addresses(d.Select(d.WaitsForRoll))))
+		return append(lines, fmt.Sprint("waiting for a roll: ", diagnose.Addresses(d.Select(d.WaitsForRoll))))
 	})
 }
 

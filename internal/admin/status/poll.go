@@ -65,7 +65,7 @@ func diagnoseWith(ctx context.Context, c *admin.Cluster, j peers.Journal, poll a
 		_, snapshot.NameNodesErr = c.ConfiguredNameNodes(ctx, j)
 	}
 	d := diagnose.Journal(snapshot)
-	unconfirmed := d.Idle || len(d.Causes) > 0 || first.Count(admin.Node.OnlyByRPC) > 0
+	unconfirmed := d.Idle || len(d.Causes) > 0
 	for unconfirmed || mayCatchUp(d, time.Since(snapshot.At)) {
 		if err := admin.Sleep(ctx, admin.PollInterval); err != nil {
 			return d, err
@@ -95,7 +95,7 @@ func mayCatchUp(d diagnose.Diagnosis, waited time.Duration) bool {
 }
 
 // diagnoseSettled diagnoses a journal, and retries until the cluster's timeout while a failover in progress could
-// explain the faults. If a purge in progress could explain them, it retries once.
+// explain the faults. It retries once for a gap, which a purge or a download may be about to end.
 //
 // A standby that has just finished a long checkpoint seems unable to read until its metrics are refreshed, so that finding
 // must last longer than they do.
@@ -103,13 +103,14 @@ func diagnoseSettled(ctx context.Context, c *admin.Cluster, j peers.Journal) (di
 	poll := c.VersionPoller()
 	began := time.Now()
 	metricsAreFresh := false
+	hasGaps := func(n diagnose.Node) bool { return len(n.Gaps) > 0 }
 	for attempt := 1; ; attempt++ {
 		d, err := diagnoseWith(ctx, c, j, poll)
 		if err != nil {
 			return d, err
 		}
 		pause := admin.PollInterval / 2
-		mayResolve := d.Transient || (attempt == 1 && mayBePurging(d))
+		mayResolve := d.Transient || (attempt == 1 && slices.ContainsFunc(d.Nodes, hasGaps))
 		switch {
 		case d.Has(diagnose.StandbyCannotRead) && !metricsAreFresh:
 			pause = metricsAge - admin.PollInterval // The second poll has taken the rest of that time.
@@ -121,27 +122,4 @@ func diagnoseSettled(ctx context.Context, c *admin.Cluster, j peers.Journal) (di
 			return d, err
 		}
 	}
-}
-
-// mayBePurging reports whether a node lacks the oldest segments, which the other nodes may be about to delete too.
-func mayBePurging(d diagnose.Diagnosis) bool {
-	return slices.ContainsFunc(d.Nodes, func(n diagnose.Node) bool { return len(n.Gaps) > 0 && n.Gaps[0].First == d.OldestTxID })
-}
-
-// DiagnoseSome is like Diagnose, but queries only the given nodes, and does not wait for Java nodes to refresh their
-// metrics. As a result, Diagnosis.LeftOut may wrongly include a node that began to receive edits a few seconds ago.
-func DiagnoseSome(ctx context.Context, c *admin.Cluster, j peers.Journal, among []peers.Peer) (diagnose.Diagnosis, error) {
-	selected := func(peer peers.Peer) bool { return slices.Contains(among, peer) }
-	first, err := c.PollSome(ctx, j, selected)
-	snapshot := admin.Snapshot{Polls: admin.Polls{First: first, Now: first}, At: time.Now()}
-	if d := diagnose.Journal(snapshot); err != nil || len(d.LeftOut()) == 0 {
-		return d, err
-	}
-	snapshot.NameNodes = c.QueryNameNodes(ctx, j)
-	if admin.Sleep(ctx, admin.PollInterval) == nil {
-		if second, err := c.PollSome(ctx, j, selected); err == nil {
-			snapshot.Now = second
-		}
-	}
-	return diagnose.Journal(snapshot), nil
 }

@@ -58,7 +58,7 @@ func (u *journalUndo) refusal(ctx context.Context) string {
 		return u.explainNoMajority()
 	}
 	if running := u.runningNameNodes(ctx); len(running) > 0 {
-		return "stop all NameNodes of " + u.Journal + " first: " + strings.Join(running, ", ")
+		return "stop all ZKFCs and NameNodes of " + u.Journal + " first: " + strings.Join(running, ", ")
 	}
 	switch {
 	case u.plan.DiscardsEdits && !u.AcceptLoss:
@@ -93,7 +93,7 @@ func (u *journalUndo) explainNoMajority() string {
 	return text + ". Find out which NameNode has all edits, and see " + string(remedy.Reinitialize)
 }
 
-// runningNameNodes describes the NameNodes that must be stopped first, and adds a note for any whose state is unknown.
+// runningNameNodes describes the NameNodes and ZKFCs that must be stopped first, and adds a note for a NameNode in an unknown state.
 // It returns nil if a majority already serves the journal that is being restored, because the local node then rejoins
 // as it would after any long outage.
 func (u *journalUndo) runningNameNodes(ctx context.Context) (running []string) {
@@ -104,9 +104,8 @@ func (u *journalUndo) runningNameNodes(ctx context.Context) (running []string) {
 	if len(all) == 0 {
 		u.Notes = append(u.Notes, "the site files name no NameNodes, so the command cannot verify that they are stopped")
 	}
-	if zkfcs := admin.WithZKFC(all, admin.ZKFCRunning); len(zkfcs) > 0 {
-		u.Notes = append(u.Notes, "the ZKFC of "+admin.Names(zkfcs)+" is running: stop it, "+
-			"because it would activate a NameNode that restarts before the undo is complete")
+	if zkfcs := admin.WithZKFC(all, admin.ZKFCRunning); len(zkfcs) > 0 { // It would activate a NameNode that systemd restarts.
+		running = append(running, "the ZKFC of "+admin.Names(zkfcs)+" is running")
 	}
 	for _, n := range all {
 		switch {

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# These functions are the only way in which printed steps act as another user. docs/troubleshooting.md has a copy.
+# With these functions the steps of a restore act as another user. docs/troubleshooting.md has a copy.
 
 # Hadoop refuses a user without an account, so unshare gives it root's name, but not root's rights.
 as_user() {

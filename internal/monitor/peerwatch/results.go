@@ -42,7 +42,7 @@ func (w *Watch) InQuorum() (list []Journal) {
 		}
 		yes, kind, reason := f.inQuorum(l)
 		switch {
-		case !w.RetiredAt(l.health).IsZero():
+		case l.health.Unused && !w.RetiredAt(l.health).IsZero():
 			yes, kind, reason = true, "", "this journal is retired"
 		case !yes && l.health.Unused && !f.polledAt.IsZero():
 			reason = fmt.Sprintf("the site files do not name this journal, but a NameNode may still be writing to it. If its "+
