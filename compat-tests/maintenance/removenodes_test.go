@@ -44,7 +44,7 @@ func (g *guidedChange) mustAskAboutDirectory() {
 // TestMoveNode: the steps of change-nodes replace the third node with a fourth under load. The functions in namenode-functions.sh tell the
 // two lists apart too.
 func TestMoveNode(t *testing.T) {
-	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		r := newRunbookCluster(t, ctx, site, 3, 4)
 		r.leaveOut(r.Journals[:1])
 		g := r.beginChange(r.Journals[:3], []*hadoop.JournalNode{r.Journals[0], r.Journals[1], r.Journals[3]})
