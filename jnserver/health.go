@@ -42,11 +42,12 @@ func (n *Node) Health() []health.Journal {
 		s := j.Snapshot()
 		open[j.ID()] = j
 		byID[j.ID()] = health.Journal{
-			Formatted:  s.Formatted(),
-			Space:      SpaceHealth(s.Space),
-			Promised:   max(s.Promised, s.Writer),
-			OldestTxID: oldestTxID(s),
-			Directory:  s.Root,
+			Formatted:   s.Formatted(),
+			Space:       SpaceHealth(s.Space),
+			Promised:    max(s.Promised, s.Writer),
+			OldestTxID:  oldestTxID(s),
+			Directory:   s.Root,
+			VoteAllowed: s.Vote.Granted != "",
 		}
 		found[j.ID()] = problems{
 			open:  readFault(cmp.Or(s.Problem, s.Suspicion, s.EpochErr, s.CommittedErr), s.Root),

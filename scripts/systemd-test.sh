@@ -403,13 +403,13 @@ END
   done
   while $more; do
     n=$((n + 1)) more=false
-    if killed $n to-gojn --no-check; then more=true; fi
+    if killed $n to-gojn --accept-outage --no-check; then more=true; fi
     inside gojn-switch to-java --accept-outage >/dev/null
     is_javas "killed at change $n, a switch is taken back"
-    killed $n to-gojn --no-check || true
+    killed $n to-gojn --accept-outage --no-check || true
     inside gojn-switch to-gojn --accept-outage --no-check >/dev/null
     is_gojns "or completed"
-    if killed $n to-java; then more=true; fi
+    if killed $n to-java --accept-outage; then more=true; fi
     inside gojn-switch to-java --accept-outage >/dev/null
     is_javas "and so is the way back"
     [ $n -lt 50 ] || { fail "gojn-switch never ends well" && break; }

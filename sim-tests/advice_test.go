@@ -63,7 +63,7 @@ func (o *outage) followAdvice() string {
 		if repeats++; describeStatus(s) != previous {
 			repeats = 0
 		}
-		if repeats > maxRepeats {
+		if repeats > maxRepeats && (s.Question == nil || repeats > maxRepeats+o.size) {
 			o.fail(ruleAdviceMovesOn, "%s", previous)
 		}
 		usable := o.size
@@ -98,7 +98,7 @@ func (o *outage) followAdvice() string {
 	return "not active"
 }
 
-// maxRepeats is how often status may repeat itself. One section of the manual has three answers, which are tried in turn.
+// maxRepeats is how often status may repeat itself. A question may come back once more for each node, because its section has several answers.
 const maxRepeats = 3
 
 // describeStatus returns what status has found and advised.

@@ -32,6 +32,8 @@ type Journal struct {
 	DamagedSegments []DamagedSegment `json:"damagedSegments,omitempty"`
 	// VoteError explains why the journal does not vote, that is, does not promise new epochs or take part in recovery.
 	VoteError string `json:"voteError,omitempty"`
+	// VoteAllowed is set from allow-vote or a repair that has restored the vote until a NameNode starts a segment.
+	VoteAllowed bool `json:"voteAllowed,omitempty"`
 	// SpaceError describes a problem with disk space and how to fix it.
 	SpaceError string `json:"spaceError,omitempty"`
 	// DiskError explains why the disk rejects writes despite having free space: it is hung or read-only.

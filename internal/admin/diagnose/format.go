@@ -63,12 +63,12 @@ func (d Diagnosis) ReplacedUpTo() storage.TxID {
 // formatWasAccepted reports whether a NameNode has written since the last format, and no running NameNode reports
 // another cluster ID.
 //
-// The evidence of a write is a node that has both a backup copy from a format and a writer epoch. That evidence does
-// not count while a majority is still empty: the node has then missed the last format, and its copy is from an earlier
+// The evidence of a write is a node that has a backup copy from a format, and a writer epoch or, after a repair, edits. That evidence
+// does not count while a majority is still empty: the node has then missed the last format, and its copy is from an earlier
 // one.
 func (d Diagnosis) formatWasAccepted() bool {
 	hasCopy := func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil }
-	written := d.Count(func(n Node) bool { return hasCopy(n) && n.Writer > 0 })
+	written := d.Count(func(n Node) bool { return hasCopy(n) && (n.Writer > 0 || n.Last > 0) })
 	empty := d.Count(func(n Node) bool { return hasCopy(n) && n.VotingState() == quorum.VotesWithoutEdits && n.Last == 0 })
 	return written > 0 && empty < d.Majority && findForeignNameNode(d) == nil
 }

@@ -75,10 +75,12 @@ func (d Diagnosis) mayLackEdits(n Node) bool {
 }
 
 // WasUsed reports whether anything shows that a NameNode has been active. Epoch 1 shows that only if a node was wiped,
-// because -initializeSharedEdits obtains that epoch too.
+// because -initializeSharedEdits obtains that epoch too. A new cluster needs no allow-vote.
 func (d Diagnosis) WasUsed() bool {
 	someWiped := slices.ContainsFunc(d.Nodes, func(n Node) bool { return n.VotingState() == quorum.Abstains })
-	showsUse := func(n Node) bool { return n.Last > 0 || n.Promised > 1 || (n.Promised > 0 && someWiped) }
+	showsUse := func(n Node) bool {
+		return n.Last > 0 || n.Promised > 1 || (n.Promised > 0 && someWiped) || (n.Health != nil && n.Health.VoteAllowed)
+	}
 	hasEdits := func(n admin.NameNode) bool { return n.LastTxID > 0 }
 	return slices.ContainsFunc(d.Nodes, showsUse) || slices.ContainsFunc(d.NameNodes, hasEdits)
 }

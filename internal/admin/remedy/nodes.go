@@ -216,11 +216,15 @@ func (a adviser) forWipedMajority() Advice {
 
 func byLastTxID(x, y diagnose.Node) int { return cmp.Compare(x.Last, y.Last) }
 
-// finishRepair advises the repair that restores a node's vote. If edits are missing or corrupt on all nodes, that repair
+// finishRepair advises the repair that restores a node's vote. If edits may be missing or corrupt on all nodes, that repair
 // would refuse, so the advice is a question instead.
 func (a adviser) finishRepair(n diagnose.Node) Advice {
 	if nodes := a.LackingLastEdits(); len(nodes) > 0 {
 		return askForLastEdits(nodes)
+	}
+	if a.Count(diagnose.Node.LacksJournal) > 0 {
+		return ask(LastEdits, "The repair of %s needs each other node's edits, but a node is not formatted. Is its disk only unmounted? "+
+			"If it is lost, which NameNode was active last?", n.Address)
 	}
 	if a.HasOnlyCorruptCopies() {
 		return ask(LastEdits, "The repair of %s needs a segment that is corrupt on every node. Which NameNode was active last, and "+
