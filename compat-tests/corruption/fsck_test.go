@@ -31,7 +31,7 @@ func fsck(c *successor.Cluster, node, code int, pattern string, args ...string) 
 func repair(c *successor.Cluster, node, code int, pattern string, flags ...string) {
 	c.T.Helper()
 	check(c.T, c.Nodes[node].Stop())
-	fsck(c, node, code, pattern, append(flags, "--repair", c.Nodes[node].Edits)...)
+	fsck(c, node, code, pattern, append(flags, "--repair", "--zkfcs-stopped", c.Nodes[node].Edits)...)
 	c.Start(node)
 }
 
@@ -87,7 +87,7 @@ func TestFsck_RepairsQuorum(t *testing.T) {
 		c.Start(c.All()...)
 		fsck(c, nodeset.NodeC, 1, `was reverted.*\n.*DO NOT START A NAMENODE`)
 		repair(c, nodeset.NodeA, 0, "keep this node out of failovers", "--went-back")
-		repair(c, nodeset.NodeB, 0, "take part in failovers again", "--went-back", "--zkfcs-stopped")
+		repair(c, nodeset.NodeB, 0, "take part in failovers again", "--went-back")
 		takeOverWithAllEdits(c)
 
 		c.Roll()
