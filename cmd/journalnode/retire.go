@@ -18,9 +18,9 @@ func retireCommand() *cli.Command {
 A stopped NameNode leaves its segment open, so the nodes cannot tell that it is gone, and they report themselves out of the quorum after a
 restart. Run this command on each JournalNode host or in its container, as root or the node's user. The node may be running.
 
-The command deletes nothing, and the node still serves the journal. The mark applies once the node runs with site files that do not name
-the journal, and ends when a NameNode uses the journal again. The exit code is 0 if the journal is marked, 1 if a NameNode may still be
-writing to it, and 2 after an error.`,
+The command deletes nothing, and the node still serves the journal. The monitoring leaves it out once the node runs with site files that
+do not name it. The mark ends when a NameNode uses the journal again. The exit code is 0 if the journal is marked, 1 if a NameNode may
+still be writing to it, and 2 after an error.`,
 		Args:   true,
 		Flags:  connectionFlags(),
 		Action: toolAction(1, retireJournal),

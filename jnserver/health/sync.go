@@ -18,14 +18,14 @@ type Sync struct {
 }
 
 // RoundIsPending reports whether a journal with a gap is about to have a sync round that could fill the gap. It is if the node has
-// just started, or the gap has just appeared. isLate is set if the gap is among the last segments, and now is the time
+// just started, or the gap has just appeared. isNearEnd is set if the gap is among the last segments, and now is the time
 // on the node's clock. j.Sync must not be nil.
-func (j Journal) RoundIsPending(isLate bool, now time.Time) bool {
+func (j Journal) RoundIsPending(isNearEnd bool, now time.Time) bool {
 	const grace = 30 * time.Second // The first round and its first two retries end within that time.
 	isRecent := func(t time.Time) bool { return !now.IsZero() && now.Sub(t) < grace }
 	last := j.Sync.LastRound
 	if last == nil || isRecent(j.Sync.StartedAt) {
 		return true
 	}
-	return isLate && (last.Before(j.WritingSince) || isRecent(j.WritingSince))
+	return isNearEnd && (last.Before(j.WritingSince) || isRecent(j.WritingSince))
 }

@@ -11,7 +11,7 @@ func TestRoundIsPending(t *testing.T) {
 	const hour = 3600
 	for name, c := range map[string]struct {
 		started, opened, lastRound int // ages in seconds; a lastRound of 0 means none
-		isLate, want               bool
+		isNearEnd, want            bool
 	}{
 		"the first round":                   {hour, hour, 0, false, true},
 		"the first round has failed":        {8, hour, 7, false, true},
@@ -25,7 +25,7 @@ func TestRoundIsPending(t *testing.T) {
 		if c.lastRound > 0 {
 			j.Sync.LastRound = new(ago(c.lastRound))
 		}
-		if got := j.RoundIsPending(c.isLate, now); got != c.want {
+		if got := j.RoundIsPending(c.isNearEnd, now); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}

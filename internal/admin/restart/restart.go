@@ -18,7 +18,7 @@ type Verdict struct {
 	Journal string `json:"jid"`
 	Safe    bool   `json:"safe"`
 	Reason  string `json:"reason"`
-	// Needed is set if the restart is unsafe, and a NameNode that works may be writing to the nodes. Otherwise it only delays a recovery.
+	// Needed is set if the restart is unsafe, and a NameNode that works may be writing to the nodes.
 	Needed bool `json:"needed,omitempty"`
 	// Nodes are the nodes that would be stopped. If there are none, the verdict is about stopping one arbitrary node.
 	Nodes []string `json:"nodes,omitempty"`
