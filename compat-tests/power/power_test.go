@@ -132,6 +132,15 @@ func TestPowerCuts_FirstCommittedTxID(t *testing.T) {
 	runPowerCuts(t, build(t), fs, scenario{nodes: 1, play: firstEditsOnUsedDisk}, math.MaxInt).wantNoFault(t)
 }
 
+// TestPowerCuts_FastCommitProbe: ext4 with fast_commit mounts after each power cut that follows the start, at which the node syncs a file
+// to detect that feature.
+func TestPowerCuts_FastCommitProbe(t *testing.T) {
+	requireLong(t)
+	fs := ext4
+	fs.Mkfs = slowdisk.Ext4("-O", "fast_commit")
+	runPowerCuts(t, build(t), fs, scenario{nodes: 1, play: (*history).format}, math.MaxInt).wantNoFault(t)
+}
+
 // TestRiskyOptions: check and startup warn about exactly those ext4 options that are unsafe in a power cut, even right
 // after the mount.
 func TestRiskyOptions(t *testing.T) {

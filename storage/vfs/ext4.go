@@ -13,7 +13,7 @@ import (
 
 // Ext4Risks checks the ext4 file system that contains dir for settings that can lose synced data. It returns a message
 // with a remedy for each such setting. It returns nil for other file systems, or if /proc has no information. It may
-// sync an unnamed temporary file and can therefore block on the disk.
+// sync a temporary file and can therefore block on the disk.
 func Ext4Risks(dir string) (risks []string) {
 	device := deviceOf(dir)
 	read := func(name string) string {
@@ -66,10 +66,10 @@ func deviceOf(path string) string {
 	return name
 }
 
-// syncTempFile writes and syncs an unnamed temporary file in dir, leaving nothing behind. It ignores errors,
-// because other checks report an unwritable directory.
+// syncTempFile writes, syncs and removes a temporary file in dir. It ignores errors, because other checks report an unwritable directory.
+// The file must have a name: ext4 cannot replay the fast commit of an unlinked file, and would not mount after a power cut.
 func syncTempFile(dir string) {
-	f, err := os.OpenFile(dir, os.O_WRONLY|unix.O_TMPFILE, 0o600)
+	f, err := os.CreateTemp(dir, ".gojn-probe-")
 	if err != nil {
 		return
 	}
@@ -78,4 +78,7 @@ func syncTempFile(dir string) {
 		_ = f.Sync()
 	}
 	_ = f.Close()
+	_ = OS().SyncDir(dir) // A full commit makes the fast commits obsolete.
+	_ = os.Remove(f.Name())
+	_ = OS().SyncDir(dir)
 }
