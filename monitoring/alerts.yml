@@ -263,5 +263,5 @@ groups:
           severity: warning
         annotations:
           summary: 'The backup of {{ $labels.journal }} is old'
-          description: 'The backup is more than 15 minutes behind. Check the "journalnode backup" process and its machine.'
+          description: 'The backup is corrupt, unsafe or more than 15 minutes behind. Check the "journalnode backup" process and its machine.'
           runbook: docs/monitoring.md#journalbackupold

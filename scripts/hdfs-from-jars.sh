@@ -7,6 +7,9 @@ shift
 case $command in
 namenode) class=$hdfs.server.namenode.NameNode ;;
 journalnode) class=$hdfs.qjournal.server.JournalNode ;;
+datanode) class=$hdfs.server.datanode.DataNode ;;
+dfs) class=org.apache.hadoop.fs.FsShell ;;
+fsck) class=$hdfs.tools.DFSck ;;
 zkfc) class=$hdfs.tools.DFSZKFailoverController ;;
 dfsadmin) class=$hdfs.tools.DFSAdmin ;;
 haadmin) class=$hdfs.tools.DFSHAAdmin ;;

@@ -2,7 +2,7 @@
 # Follows docs/new-cluster.md on three booted Debian hosts, with gojn's package and real NameNodes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-hosts=(m1 m2 m3)
+hosts=(m1 m2 m3) packages=("$@") # restore-test.sh continues with this cluster, and needs more packages
 . scripts/booted-hosts.sh
 
 # site_file <number> prints a site file with the properties of the page's first or second block of XML.
@@ -27,8 +27,7 @@ repeat() {
 }
 
 make package ARCHES="$(dpkg --print-architecture)" >"$scratch/package.log"
-# shellcheck disable=SC2119 # the hosts need no more packages
-make_template
+make_template "${packages[@]}"
 mkdir -p "$work/root/etc/hadoop/conf"
 site_file 1 >"$work/root/etc/hadoop/conf/core-site.xml"
 site_file 2 >"$work/root/etc/hadoop/conf/hdfs-site.xml"

@@ -239,10 +239,9 @@ func (b *backupRun) save(j peers.Journal, session *backup.Session, showProgress 
 // late result for a later round to report.
 func (b *backupRun) maintain(state *journalBackup, r *backupResult) {
 	done := make(chan backupResult, 1)
-	journal := r.Journal
-	upTo := r.UpTo
+	saved := r.Saved
 	go func() {
-		notes, err := b.maintainer.afterRound(journal, upTo)
+		notes, err := b.maintainer.afterRound(saved)
 		done <- backupResult{Saved: backup.Saved{Notes: notes}, Error: errorText(err)}
 	}()
 	var timeout <-chan time.Time

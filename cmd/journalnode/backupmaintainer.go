@@ -65,18 +65,18 @@ func parsePeriod(text string) (time.Duration, error) {
 	return time.Duration(n) * units[m[2]], nil
 }
 
-// afterRound updates the journal's metric after a backup round, and prunes the backup if that is due. The upTo argument
-// is the time up to which all acknowledged edits can be restored. It is zero if the round could not establish such a
-// time, in which case nothing is pruned.
-func (m *backupMaintainer) afterRound(journal string, upTo time.Time) (notes []string, err error) {
+// afterRound updates the journal's metric after a backup round, and prunes the backup if that is due. Nothing is
+// pruned unless the round has saved everything.
+func (m *backupMaintainer) afterRound(saved backup.Saved) (notes []string, err error) {
+	journal := saved.Journal
 	if m.metrics != nil {
-		if err = m.metrics.Set(journal, upTo); err != nil {
+		if err = m.metrics.Set(saved); err != nil {
 			err = fmt.Errorf("--metrics-file: %w", err)
 		}
 	}
 	last, tried := m.lastPrune.Load(journal)
 	triedRecently := tried && time.Since(last.(time.Time)) < min(m.retention/10, time.Hour)
-	if m.retention == 0 || upTo.IsZero() || triedRecently {
+	if m.retention == 0 || saved.UpTo.IsZero() || triedRecently {
 		return nil, err
 	}
 	m.lastPrune.Store(journal, time.Now())

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -11,6 +12,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/base/shell"
 )
 
 func restoreCommand() *cli.Command {
@@ -21,8 +23,9 @@ func restoreCommand() *cli.Command {
    TARGET DIR
 journalnode restore --dry-run [--journal NAME]... [--json] TARGET
 
-The first form writes the new NameNode directory DIR from the backup TARGET, and prints the Hadoop commands to run next. It does not
-change the cluster. With --to latest those commands keep a journal that continues the backup; otherwise they move the journal aside.
+The first form writes the new NameNode directory DIR from the backup TARGET, and beside it a script that can rehearse the restore or
+carry it out. It does not change the cluster. With --to latest the script keeps a journal that continues the backup; otherwise it moves the
+journal aside.
 
 The second form reads the whole backup and lists what can be restored. The exit code is 1 if the backup is corrupt or has a gap or if the
 command refuses, and 2 after an error.`,
@@ -31,7 +34,7 @@ command refuses, and 2 after an error.`,
 			&cli.StringFlag{Name: "to",
 				Usage: "restore up to and including `POINT`: a txid, a time such as 2026-03-01T14:05:00Z, or latest"},
 			&cli.StringFlag{Name: "systemd",
-				Usage: "print systemctl, not Hadoop's scripts, for `DAEMONS`: all, or some of journalnode,namenode,zkfc,datanode"},
+				Usage: "use systemctl, not Hadoop's scripts, for `DAEMONS`: all, or some of journalnode,namenode,zkfc,datanode"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "verify the backup, and write nothing"},
 			&cli.BoolFlag{Name: "yes", Usage: "restore without asking for confirmation"},
 			targetConfigFlag(),
@@ -108,18 +111,20 @@ func liveJournal(t *tool, name string) backup.LiveJournalFunc {
 	}
 }
 
+// writeRestore prints only comments, because the operations contain names that any user of HDFS can choose.
 func writeRestore(t *tool, plan *backup.Plan) error {
-	t.notef("%s: %v at txid %d, from the fsimage at txid %d; segments: %d",
+	notef := func(format string, args ...any) { t.notef("# "+format, args...) }
+	notef("%s: %v at txid %d, from the fsimage at txid %d; segments: %d",
 		plan.Journal, plan.Namespace, plan.TxID, plan.Image, plan.Segments)
 	if plan.Use == backup.JournalKept {
-		t.notef("Last operation from the backup: %s", plan.LastKept)
-		t.notef("No operation is dropped: the journal has the later operations.")
+		notef("Last operation from the backup: %s", shell.Defuse(plan.LastKept))
+		notef("No operation is dropped: the journal has the later operations.")
 	} else {
-		t.notef("Last operation kept:     %s", plan.LastKept)
-		t.notef("First operation dropped: %s", plan.FirstDropped)
+		notef("Last operation kept:     %s", shell.Defuse(plan.LastKept))
+		notef("First operation dropped: %s", shell.Defuse(plan.FirstDropped))
 	}
 	for _, warning := range plan.Warnings {
-		t.notef("Warning: %s", warning)
+		notef("Warning: %s", warning)
 	}
 	write := !t.Bool("dry-run")
 	verb := "Would write"
@@ -132,43 +137,38 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 		}
 		verb = "Wrote"
 	}
-	return t.report(map[string]any{"ok": true, "written": write, "restore": plan}, func() {
-		t.linef("# %s %s. The cluster is unchanged.", verb, plan.Dir)
-		switch plan.Use {
-		case backup.JournalKept:
-			t.linef("# The journal continues where the backup ends. These commands keep the journal, and the NameNodes read all its edits.")
-		case backup.JournalUnknown:
-			t.linef("# The JournalNodes could not be queried. "+
-				"These commands restore to txid %d, and work only if the nodes have no journal.", plan.TxID)
-		default:
-			t.linef("# These commands restore the cluster to txid %d, and move aside what they replace.", plan.TxID)
-		}
-		printRestoreSteps(t, plan)
-	})
+	return t.report(map[string]any{"ok": true, "written": write, "restore": plan}, func() { printRestoreSteps(t, plan, verb) })
 }
 
-func printRestoreSteps(t *tool, plan *backup.Plan) {
-	printGroup := func(heading, commands string) {
-		t.linef("")
-		t.linef("# %s.", heading)
-		for line := range strings.Lines(commands) {
-			t.linef("%s", strings.TrimSuffix(line, "\n"))
-		}
+// printRestoreSteps prints the commands inside comments too, so that pasting the whole screen starts no restore.
+func printRestoreSteps(t *tool, plan *backup.Plan, verb string) {
+	linef := func(format string, args ...any) { t.linef("%s", strings.TrimSpace("# "+fmt.Sprintf(format, args...))) }
+	linef("%s %s and the script %s. The cluster is unchanged.", verb, plan.Dir, plan.Script)
+	linef("To test the backup while HDFS runs: bash %s rehearse", shell.Quote(plan.Script))
+	linef("")
+	switch plan.Use {
+	case backup.JournalKept:
+		linef("The journal continues where the backup ends. These steps keep the journal, and the NameNodes read all its edits.")
+	case backup.JournalUnknown:
+		linef("The JournalNodes could not be queried. These steps restore to txid %d, and work only if the nodes have no journal.", plan.TxID)
+	default:
+		linef("These steps restore the cluster to txid %d, and move aside what they replace.", plan.TxID)
 	}
-	t.linef("# Run the commands in bash as root, with HADOOP_CONF_DIR and HADOOP_USER_NAME exported. On a secure cluster, run kinit first.")
-	t.linef("# Stop at the first command that fails; each may be repeated until the restore has finished.")
+	linef("Run them as root, with HADOOP_CONF_DIR and HADOOP_USER_NAME exported. On a secure cluster, run kinit first.")
+	linef("Finish each step on all its hosts before you begin the next. It is safe to repeat a step.")
 	if !t.IsSet("systemd") {
-		t.linef("# The commands use Hadoop's scripts, so the service user may also run them. For daemons under systemd, " +
-			"run 'journalnode restore' with --systemd.")
+		linef("The steps use Hadoop's scripts. For daemons under systemd, run 'journalnode restore' with --systemd.")
 	}
-	printGroup("First paste these functions into each shell that you use. Pasting them changes nothing", plan.Functions())
-	for _, step := range plan.Steps {
-		printGroup("On "+step.Where+": "+step.What, step.Text)
+	linef("If a cluster manager runs the daemons, put --managed before the step's number.")
+	linef("")
+	linef(" 0. Copy the script to your working directory on each host below.")
+	for i, step := range plan.Steps {
+		linef("%2d. On %s: bash %s %[1]d  # %[4]s", i+1, step.Where, shell.Quote(filepath.Base(plan.Script)), step.What)
 	}
 }
 
 func confirmRestore(t *tool, dir string) bool {
-	t.notef("Type yes to write %s:", dir)
+	t.notef("# Type yes to write %s:", dir)
 	typed := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(t.App.Reader).ReadString('\n')

@@ -71,13 +71,15 @@ func TestBackup_SecureToHDFS(t *testing.T) {
 		p.StartManualHA()
 		j := p.Journals
 		script := fmt.Sprintf("java='--url http://%s -D dfs.namenode.shared.edits.dir=qjournal://%s/ns1'\n", j[0].HTTP, j[0].RPC) +
-			fmt.Sprintf("all='--url http://%s --url http://%s --url http://%s'\n", j[0].HTTP, j[1].HTTP, j[2].HTTP) + `
+			fmt.Sprintf("all='--url http://%s --url http://%s --url http://%s'\n", j[0].HTTP, j[1].HTTP, j[2].HTTP) + defineSave + `
+			hdfs dfs -mkdir -p /saved` + usedMarker + `
 			target='-D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/saved'
 			hdfs dfsadmin -rollEdits
-			journalnode backup $java $target
+			save journalnode backup $java $target
+			hdfs dfs -rm -r /saved/other
 			hdfs dfsadmin -rollEdits
 			for i in 1 2 3; do journalnode backup $all $target & done; wait
-			journalnode backup $all $target
+			save journalnode backup $all $target
 			HADOOP_CONF_DIR= journalnode restore --dry-run --target-config client-conf hdfs://ns1/saved
 			journalnode restore --yes --to latest $all $target restored | grep 'continues where the backup ends'
 			for f in $(ls restored/current/edits_* | head -n -1) restored/current/fsimage_*; do cmp $f nn1/name/current/${f##*/}; done

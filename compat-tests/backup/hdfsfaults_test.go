@@ -71,10 +71,11 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 			p.RunScript(nn1, "hdfs dfsadmin -rollEdits")
 		}
 		const target = " -D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/backups/saved\n"
-		const save, verify = "journalnode backup" + target, "journalnode restore --dry-run" + target
+		const save, verify = defineSave + "save journalnode backup" + target, "journalnode restore --dry-run" + target
 		const keeper = "export HADOOP_USER_NAME=keeper\n"
 		fill()
-		t.Log(p.RunScript(nn1, save+keeper+save+verify))
+		t.Log(p.RunScript(nn1, "HADOOP_USER_NAME=keeper hdfs dfs -mkdir -p /backups/saved"+usedMarker+"\n"+save+
+			"hdfs dfs -rm -r /backups/saved/other\n"+keeper+save+verify))
 
 		for _, dir := range []string{"dn", "dn2"} {
 			flipReplicas(t, filepath.Join(p.Dir, dir, "data"))
@@ -101,9 +102,46 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 		}
 
 		t.Log(p.RunScript(nn1, "hdfs dfsadmin -safemode enter; hdfs dfsadmin -saveNamespace; hdfs dfsadmin -safemode leave\n"+save+
-			"sleep 1; journalnode backup --keep 1s"+target+verify+"journalnode backup --list"+target))
+			"sleep 1; save journalnode backup --keep 1s"+target+verify+"journalnode backup --list"+target))
 		if _, err := client.Stat("/backups/saved/ns1/0000000001"); !os.IsNotExist(err) {
 			t.Errorf("the first entry after --keep: %v", err)
+		}
+	})
+}
+
+// TestBackup_TargetLosesPower: if the target's DataNode comes back without its newest blocks, or with empty ones, the next backup saves
+// those entries again.
+func TestBackup_TargetLosesPower(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		x := newTargets(t, ctx, site)
+		x.startCluster(x.java, 1, nil)
+		place := " --target-config " + x.conf(x.keys) + " hdfs:///saved"
+		ours := harness.Binary(t)
+		run := func(command, want string) {
+			t.Helper()
+			if code, out := x.run("", command+place); code != 0 || !strings.Contains(out, want) {
+				t.Fatalf("%s exits %d: %s", command, code, out)
+			}
+		}
+		durable := make(map[string]bool)
+		forNewBlocks := func(do func(name string) error) {
+			check(t, filepath.WalkDir(x.keys["hadoop.tmp.dir"], func(name string, e fs.DirEntry, err error) error {
+				if err == nil && strings.HasPrefix(e.Name(), "blk_") && !durable[name] {
+					durable[name] = true
+					return do(name)
+				}
+				return err
+			}))
+		}
+		for _, lose := range []func(string) error{os.Remove, func(name string) error { return os.Truncate(name, 0) }} {
+			x.tool(x.conf(x.Properties()), "hdfs.tools.DFSAdmin -rollEdits")
+			run(x.backup(ours), "")
+			must(x.java.Do(ctx, "stop"))(t)
+			forNewBlocks(lose)
+			must(x.java.Do(ctx, "restart "+x.conf(x.keys)))(t)
+			run(x.backup(ours), "are saved again")
+			run(ours+" restore --dry-run", "")
+			forNewBlocks(func(string) error { return nil })
 		}
 	})
 }

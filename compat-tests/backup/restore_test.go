@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,7 +56,7 @@ func requireSecondMkdirUndone(o *operator.Operator) {
 }
 
 // TestRestore_Steps: on each release, the printed steps restore a mixed quorum to an earlier state, and move each old
-// journal and name directory aside. They work from the host of either NameNode, and can be repeated until they have finished.
+// journal and name directory aside. They work from the host of either NameNode, and can be repeated.
 func TestRestore_Steps(t *testing.T) {
 	on := harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3 3.2.4"}
 	operator.OnSites(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -71,13 +72,16 @@ func TestRestore_Steps(t *testing.T) {
 			t.Errorf("the first step is for %s", steps[0].Where)
 		}
 		if site.Install.Release.Version == hadoop.Hadoop342.Version {
-			o.Cite("It is safe to repeat a command until the restore has finished.")
+			o.Cite("It is safe to repeat a step.")
 			o.FollowRestore(steps[:len(steps)-2])
 		}
 		o.FollowRestore(steps)
 		requireSecondMkdirUndone(o)
-		if output := o.Paste(o.RestoreOn.RPC, steps[0].Commands[0]); operator.Succeeded(output) {
-			t.Error("the first step of a finished restore has not refused")
+		for _, n := range o.NameNodes {
+			stop := steps[slices.IndexFunc(steps, func(s backup.Step) bool { return s.Where == "each NameNode" })]
+			if output := o.Paste(n.RPC, stop.Commands[0]); !strings.Contains(output, "Nothing was changed") || !n.Running() {
+				t.Errorf("a step of a finished restore has stopped %s", n.ID)
+			}
 		}
 		o.RequireSuccess()
 	})
@@ -203,7 +207,7 @@ func TestRestore_SecureObserver(t *testing.T) {
 		check(t, o.Observer.Start(ctx))
 		o.ResumeControllers()
 		o.RestoreOn = o.Observer
-		if printed := o.Restore("saved", backUpTwoMkdirs(o, " -D dfs.ha.namenodes.ns1=nn3")); !strings.Contains(printed, "# On nn3 (") {
+		if printed := o.Restore("saved", backUpTwoMkdirs(o, " -D dfs.ha.namenodes.ns1=nn3")); !strings.Contains(printed, ". On nn3 (") {
 			t.Error("the image is not the observer's")
 		}
 		requireSecondMkdirUndone(o)

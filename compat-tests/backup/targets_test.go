@@ -58,6 +58,7 @@ type targetTester struct {
 	ports  []string          // that cluster's RPC, HTTP, and data transfer ports
 	saved  string            // name of a backup in that cluster's root directory
 	serial int
+	isPair bool // set if the destination is the cluster that is backed up
 }
 
 func newTargets(t *testing.T, ctx context.Context, site *hadoop.Site) *targetTester {
@@ -148,13 +149,13 @@ func (x *targetTester) startCluster(driver *hadoop.Interactive, dataNodes int, k
 	x.keys = base.With(keys)
 	x.keys["dfs.datanode.kerberos.principal"], x.keys["dfs.datanode.keytab.file"] = x.keys[principalKey], x.keys["dfs.namenode.keytab.file"]
 	x.ports = strings.Fields(must(driver.Do(x.Ctx, fmt.Sprint("serve ", x.conf(x.keys), " ", dataNodes)))(x.T))
-	x.keys["fs.defaultFS"], x.saved = "hdfs://localhost:{rpc}", ""
+	x.keys["fs.defaultFS"], x.saved, x.isPair = "hdfs://localhost:{rpc}", "", false
 }
 
 // usePair makes the cluster that is being backed up the destination as well.
 func (x *targetTester) usePair() {
 	check(x.T, x.StartDataNode(x.Ctx, x.NameNodes[:]...))
-	x.keys, x.saved = x.Properties(), ""
+	x.keys, x.saved, x.isPair = x.Properties(), "", true
 }
 
 func (x *targetTester) backup(binary string) string {
@@ -195,6 +196,9 @@ func (x *targetTester) compare(rows ...targetCase) {
 		if (java == "works") != (row.fails == "" && !row.onlyOurs) {
 			x.T.Errorf("%s: Hadoop's client: %s", row.name, java)
 		}
+		if x.isPair {
+			x.tool(conf, "fs.FsShell -mkdir -p "+url+dir+usedMarker)
+		}
 		running.Go(func() {
 			note, err := x.tryOurs(row, " --target-config "+conf+" "+url, dir, saved)
 			if x.T.Logf("%s: Hadoop's client: %.80s; %s", row.name, java, note); err != nil {
@@ -207,7 +211,11 @@ func (x *targetTester) compare(rows ...targetCase) {
 
 func (x *targetTester) tryOurs(row targetCase, place, dir, saved string) (note string, err error) {
 	ours, _ := harness.BuildBinary() // The build has already succeeded.
-	code, out := x.run(row.user, x.backup(ours)+place+dir)
+	command := x.backup(ours) + place + dir
+	if x.isPair {
+		command = defineSave + "save " + command
+	}
+	code, out := x.run(row.user, command)
 	note = fmt.Sprintf("backup exits %d", code)
 	switch {
 	case row.refused != "" && (code != 1 || !strings.Contains(out, row.refused)),
@@ -221,7 +229,7 @@ func (x *targetTester) tryOurs(row targetCase, place, dir, saved string) (note s
 		return note + ": " + out, err
 	}
 	restore := func(dir string) error {
-		script := fmt.Sprintf("%s restore --dry-run%s%s; %[1]s restore --yes --to 200%[2]s%[3]s %[3]s; diff -r wanted %[3]s",
+		script := fmt.Sprintf("%s restore --dry-run --journal ns1%s%s; %[1]s restore --yes --journal ns1 --to 200%[2]s%[3]s %[3]s; diff -r wanted %[3]s",
 			ours, place, dir)
 		if code, out := x.run(row.user, script); code != 0 {
 			return fmt.Errorf("the restore of %s exits %d: %s", dir, code, out)

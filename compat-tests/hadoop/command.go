@@ -18,6 +18,7 @@ var hdfsCommands = map[string]string{
 	"getconf":  "org.apache.hadoop.hdfs.tools.GetConf",
 	"namenode": nameNodeClass,
 	"fsck":     "org.apache.hadoop.hdfs.tools.DFSck",
+	"fetchdt":  "org.apache.hadoop.hdfs.tools.DelegationTokenFetcher",
 	"dfs":      "org.apache.hadoop.fs.FsShell",
 }
 
@@ -26,12 +27,14 @@ var hdfsCommands = map[string]string{
 func (s *Site) WriteHDFS(dir string) error {
 	const conf = "$HADOOP_CONF_DIR"
 	text := "#!/bin/sh\n# Stands in for Hadoop's bin/hdfs, which is not among the jars.\n" +
-		"[ \"$1\" != --config ] || { HADOOP_CONF_DIR=$2 && shift 2; }\ncommand=$1\nshift\ncase $command in\n"
+		"[ \"$1\" != --config ] || { HADOOP_CONF_DIR=$2 && shift 2; }\n" +
+		"[ ! -e \"$HADOOP_CONF_DIR/hadoop-env.sh\" ] || . \"$HADOOP_CONF_DIR/hadoop-env.sh\"\ncommand=$1\nshift\ncase $command in\n"
 	for _, name := range slices.Sorted(maps.Keys(hdfsCommands)) {
 		argv := s.Install.argv(javaCommand{conf: conf, heap: "128m", class: hdfsCommands[name]}, filepath.Join(s.Dir, "tmp"))
 		for i, arg := range argv {
 			argv[i] = `"` + arg + `"` // site and cache paths need no further escaping
 		}
+		argv = slices.Insert(argv, slices.Index(argv, `"-cp"`), "$HADOOP_OPTS")
 		text += fmt.Sprintf("%s) exec %s \"$@\" ;;\n", name, strings.Join(argv, " "))
 	}
 	text += "*) echo \"no such command: $command\" >&2; exit 2 ;;\nesac\n"

@@ -56,19 +56,20 @@ func (o *Operator) mustPaste(machine, commands string) string {
 	return output
 }
 
-// ParseRestoreSteps returns the steps in the text that restore prints, with the printed shell functions prepended to each command.
+var printedStep = regexp.MustCompile(`(?m)^# +\d+\. On (.*?): (bash .* \d+)  # (.*)$`)
+
+// ParseRestoreSteps returns the steps in the text that restore prints. Each command first copies the script to a directory for its machine.
 func ParseRestoreSteps(printed string) (steps []backup.Step) {
-	groups := strings.Split(printed, "\n# On ")
-	for _, group := range groups[1:] {
-		heading, text, _ := strings.Cut(group, "\n")
-		var step backup.Step
-		step.Where, step.What, _ = strings.Cut(heading, ": ")
-		for _, command := range regexp.MustCompile(`(?m)^\w.*(\n .*)*`).FindAllString(text, -1) {
-			step.Commands = append(step.Commands, groups[0]+command)
-		}
-		steps = append(steps, step)
+	copyScript := fmt.Sprintf(`mkdir -p "../on-$MACHINE" && cd "../on-$MACHINE" && cp %s . && `, RestoreScript(printed))
+	for _, m := range printedStep.FindAllStringSubmatch(printed, -1) {
+		steps = append(steps, backup.Step{Where: m[1], What: m[3], Commands: []string{copyScript + m[2]}})
 	}
 	return steps
+}
+
+// RestoreScript returns the quoted path of the script in the text that restore prints.
+func RestoreScript(printed string) string {
+	return regexp.MustCompile(`: bash (.*) rehearse`).FindStringSubmatch(printed)[1]
 }
 
 // FollowRestore runs each command of the steps in a new shell. All must succeed.
@@ -76,10 +77,19 @@ func (o *Operator) FollowRestore(steps []backup.Step) {
 	o.T.Helper()
 	o.startsInBackground = true
 	defer func() { o.startsInBackground = false }()
-	o.Cite("Finish each group on all its hosts before you begin the next.")
+	o.Cite("Finish each step on all its hosts before you begin the next.")
+	dirs := []string{filepath.Join(o.Dir, "dn", "data")} // Some tests have had no DataNode so far.
+	for _, j := range o.Journals {
+		dirs = append(dirs, j.Edits)
+	}
+	o.Cite("On new disks, create the daemons' directories for their user.")
+	for _, dir := range dirs {
+		check(o.T, os.MkdirAll(dir, 0o700))
+		check(o.T, o.GiveToDaemons(dir))
+	}
 	for _, step := range steps {
 		if strings.HasPrefix(step.What, "wait for the DataNodes") {
-			check(o.T, o.StartReportingDataNode()) // Some tests have had none so far.
+			check(o.T, o.StartReportingDataNode())
 		}
 		for _, machine := range o.MachinesOfStep(step, steps) {
 			for _, command := range step.Commands {

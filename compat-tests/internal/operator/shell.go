@@ -42,7 +42,7 @@ func (o *Operator) Paste(machine, text string, variables ...string) string {
 	defer listener.Close()
 
 	variables = append(variables, "PATH="+o.bin+":"+os.Getenv("PATH")+":/usr/sbin", "TMPDIR="+home, "HISTFILE=", "NS="+o.JournalID(),
-		fmt.Sprint("TEST_PORT=", listener.Addr().(*net.TCPAddr).Port))
+		"MACHINE="+machine, fmt.Sprint("TEST_PORT=", listener.Addr().(*net.TCPAddr).Port))
 	if n := o.nameNodeAt(machine); n != nil {
 		variables = append(variables, "HADOOP_CONF_DIR="+n.ConfDir())
 	} else if j := o.nodeAt(machine); j != nil {

@@ -27,6 +27,7 @@ type chain struct {
 	numbers  []int          // entry numbers from start onward, in ascending order
 	pruned   []string       // directories that precede start and have not been removed yet
 	partials map[string]int // maps the directory of each incomplete entry to its number
+	setAside int            // how many entries rewind has renamed
 	heads    *knownHeads
 	encoder  *zstd.Encoder
 }
@@ -50,8 +51,10 @@ func (c *chain) scanDir() error {
 	c.numbers = nil
 	c.pruned = nil
 	c.partials = make(map[string]int)
+	c.setAside = 0
 	for _, name := range names {
 		base, _, isPartial := strings.Cut(name, partialMarker)
+		base, _, isSetAside := strings.Cut(base, setAsideMarker)
 		n, _ := strconv.Atoi(base)
 		switch {
 		case n <= 0 || base != path.Base(c.entryDir(n)):
@@ -62,6 +65,8 @@ func (c *chain) scanDir() error {
 			c.partials[name] = n
 		case n < c.start.number:
 			c.pruned = append(c.pruned, name)
+		case isSetAside:
+			c.setAside++
 		default:
 			c.numbers = append(c.numbers, n)
 		}

@@ -35,6 +35,8 @@
 //	savetail.go     saving the in-progress segment
 //	session.go      the state that lasts from one Save to the next
 //	repair.go       loading, checking and repairing the newest entries
+//	readback.go     reading back the files that a restore of the latest transaction needs
+//	rewind.go       setting entries aside, to save them again
 //	history.go      detecting a cluster that has diverged from the backup
 //	poll.go         polling the NameNodes and JournalNodes, and finding the last acknowledged txid
 //	nodes.go        finding and downloading segments on the JournalNodes
@@ -54,7 +56,7 @@
 //	restore.go      planning a restore and writing the directory
 //	livejournal.go  deciding whether a restore keeps the live journal
 //	steps.go        the commands that the operator runs after a restore
-//	functions.go    the bash functions of those commands, from functions.sh
+//	script.go       the script that runs them, from functions.sh, script.sh and rehearse.sh
 //
 // Targets and errors:
 //

@@ -156,6 +156,7 @@ await_datanodes() {
 # The new target is a directory in the old one, so that it has the same disk and owner.
 change_backup_target() {
   test -e "$1" || { echo "There is no $1. If backups run in another way, give them a new target."; return; }
-  sed -i -E "/^\s*BACKUP_TARGET=/ { s|/after-restore-[0-9-]+||; s|/?([\"']?)\s*$|/$2\1| }" "$1" &&
-    grep BACKUP_TARGET= "$1" && systemctl restart gojn-backup
+  sed -i -E "/^\s*BACKUP_TARGET\s*=/ { s|/after-restore-[0-9-]+||; s|/?([\"']?)\s*$|/$2\1| }" "$1" || return
+  grep -E '^\s*BACKUP_TARGET\s*=' "$1" || fail "$1 does not set BACKUP_TARGET: give the backup a new target yourself" || return
+  systemctl restart gojn-backup
 }

@@ -43,7 +43,7 @@ func openHDFS(ctx context.Context, name string, o hadoopconf.Options) (*Target, 
 		err = withMountHint(fmt.Errorf("%s: %w", name, err), checkMount(p.Root))
 		return nil, errors.Join(err, s.Close())
 	}
-	t := &Target{store: s, root: p.Root, urlPrefix: p.URLPrefix, mountErr: checkMount(p.Root)}
+	t := &Target{store: s, root: p.Root, urlPrefix: p.URLPrefix, mountErr: checkMount(p.Root), blockPool: s.BlockPool}
 	t.checkLocation = func(from Source) error { return cmp.Or(t.mountErr, checkMount(path.Join(p.Root, from.Journal.ID))) }
 	for _, n := range p.NameNodes {
 		t.nameNodes = append(t.nameNodes, n.Address)

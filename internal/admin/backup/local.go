@@ -15,10 +15,13 @@ import (
 
 type localStore struct{ fs vfs.FS }
 
-func (s localStore) List(dir string) (names []string, err error) {
+func (s localStore) List(dir string) ([]string, error)  { return s.list(dir, false) }
+func (s localStore) Files(dir string) ([]string, error) { return s.list(dir, true) }
+
+func (s localStore) list(dir string, files bool) (names []string, err error) {
 	entries, err := s.fs.ReadDir(dir)
 	for _, e := range entries {
-		if !e.Type().IsRegular() {
+		if e.Type().IsRegular() == files {
 			names = append(names, e.Name())
 		}
 	}
@@ -31,6 +34,7 @@ func (s localStore) Read(name string, use func(io.Reader) error) error {
 		return filestore.WrapAccessError(err)
 	}
 	defer f.Close()
+	vfs.DropCache(f) // Cached pages could hide damage on the disk.
 	return filestore.ConsumeReader(io.NewSectionReader(f, 0, math.MaxInt64), use)
 }
 

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 )
 
 const (
@@ -61,15 +60,17 @@ func quoteLabel(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(strings.ToValidUTF8(value, "?")) + `"`
 }
 
-// Set records that the journal is backed up to the time upTo, and rewrites the file atomically. If upTo is zero, the
-// journal keeps its previous value, or gets 0 if it had none.
-func (m *MetricsFile) Set(journal string, upTo time.Time) error {
+// Set records the result of a backup, and rewrites the file atomically. If the result has no time, the journal keeps its previous value.
+// It gets 0 if it had none, or if the backup is unsafe.
+func (m *MetricsFile) Set(saved Saved) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	series := metricName + "{journal=" + quoteLabel(journal) + m.targetLabel
+	series := metricName + "{journal=" + quoteLabel(saved.Journal) + m.targetLabel
 	m.values[series] = cmp.Or(m.values[series], "0")
-	if !upTo.IsZero() {
-		m.values[series] = fmt.Sprint(upTo.Unix())
+	if saved.Unsafe {
+		m.values[series] = "0"
+	} else if !saved.UpTo.IsZero() {
+		m.values[series] = fmt.Sprint(saved.UpTo.Unix())
 	}
 	text := metricHeader
 	for _, series := range slices.Sorted(maps.Keys(m.values)) {

@@ -1,7 +1,9 @@
 package backup
 
 import (
+	"errors"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,10 +24,15 @@ func TestMetricsFile(t *testing.T) {
 	} {
 		m, err := OpenMetricsFile(name, c.target)
 		nodetest.Must(t, err)
-		nodetest.Must(t, m.Set("ns1", c.upTo))
+		nodetest.Must(t, m.Set(Saved{Journal: "ns1", UpTo: c.upTo}))
 		if text, err := os.ReadFile(name); string(text) != metricHeader+`gojn_backup_complete_timestamp_seconds{journal="ns1",target=`+c.want+"\n" {
 			t.Errorf("%+v: %s, %v", c, text, err)
 		}
+	}
+	m, err := OpenMetricsFile(name, "/a")
+	nodetest.Must(t, errors.Join(err, m.Set(Saved{UpTo: time.Unix(7, 0)}), m.Set(Saved{UpTo: time.Unix(8, 0), Unsafe: true})))
+	if text, err := os.ReadFile(name); !strings.HasSuffix(string(text), "} 0\n") {
+		t.Errorf("an unsafe backup: %s, %v", text, err)
 	}
 	nodetest.WriteFile(t, name, "other_metric 1\n")
 	for _, name := range []string{name, name + ".txt"} {

@@ -11,13 +11,39 @@ import (
 	"gojn/storage/vfs"
 )
 
-// checkNewBackup refuses to start a backup in an unsuitable location. It makes an exception if the target already
-// contains a backup of any journal, since an earlier version of gojn may have accepted the location.
+// checkNewBackup refuses to start a backup in an unsuitable location.
 func (t *Target) checkNewBackup(from Source) error {
 	if t.checkLocation == nil {
 		return nil
 	}
-	why := t.checkLocation(from)
+	return t.unlessInUse(t.checkLocation(from))
+}
+
+const ownNamespaceMessage = "the target is in the namespace that is being backed up, and would be lost with it"
+
+// checkOutsideNamespace finds out whether the target is in the namespace that is being backed up, and refuses to start a backup there. The
+// addresses do not show that if the URL names an alias or a router, but the block pool of a file does.
+func (s *saver) checkOutsideNamespace(t *Target) error {
+	if !s.ownNamespace && t.blockPool != nil {
+		if s.head == nil {
+			if err := t.store.MkdirAll(t.root); err != nil {
+				return err
+			}
+			if err := probe(t.store, t.root); err != nil {
+				return err
+			}
+		}
+		s.ownNamespace = t.blockPool() == s.identity.BlockPoolID
+	}
+	if !s.ownNamespace || s.head != nil || len(s.chain.numbers) > 0 {
+		return nil
+	}
+	return t.unlessInUse(filestore.Refusef("%s: specify a directory, or a path in another cluster", ownNamespaceMessage))
+}
+
+// unlessInUse returns the refusal why, unless the target already contains a backup of any journal. An earlier version of gojn may have
+// accepted the location.
+func (t *Target) unlessInUse(why error) error {
 	if why == nil {
 		return nil
 	}

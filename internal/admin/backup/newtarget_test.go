@@ -47,3 +47,29 @@ func TestNewBackupRefusedInStorageDir(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestTargetInOwnNamespace: a new backup there is refused, whether the URL names a NameNode or something else, such as a router. An
+// existing one is continued, but is not safe.
+func TestTargetInOwnNamespace(t *testing.T) {
+	for name, inside := range map[string]func(*fixture){
+		"by address": func(w *fixture) {
+			all, err := configuredNameNodes(t.Context(), w.cluster, w.cluster.Journals[0])
+			nodetest.Must(t, err)
+			w.Target.nameNodes = []string{all[0].rpcAddress}
+		},
+		"by block pool": func(w *fixture) { w.blockPool = func() string { return "BP-1" } },
+	} {
+		w := newFixture(t).setCluster(0, ".1.")
+		inside(w)
+		w.wantSave("refused: the target is in the namespace")
+		if left, _ := w.store.List(w.root); len(left) > 0 {
+			t.Errorf("%s: %v is left", name, left)
+		}
+		w.Target.nameNodes, w.blockPool = nil, func() string { return "BP-2" }
+		w.wantSave("ok")
+		inside(w)
+		if w.setCluster(0, ".1. .2.").wantSave("the backup is not safe"); w.saved.Last != 6 || !w.saved.Unsafe {
+			t.Errorf("%s: %+v", name, w.saved)
+		}
+	}
+}

@@ -107,6 +107,12 @@ func (known *knownHeads) remember(dir string, e *entry) {
 	}
 }
 
+func (known *knownHeads) forget(dir string) {
+	if known != nil {
+		known.byDir.Delete(dir)
+	}
+}
+
 func (known *knownHeads) lookup(dir string) (e entry) {
 	if known != nil {
 		value, _ := known.byDir.Load(dir)
@@ -122,7 +128,11 @@ func (c *chain) checkKnownHead(end entry) error {
 		return nil
 	}
 	if slices.Contains(c.numbers, end.Number) {
-		if e, err := c.readEntry(end.Number); err != nil || e.hash == end.hash {
+		e, err := c.readEntry(end.Number)
+		if filestore.IsDamage(err) {
+			return nil // The caller finds the damage, and may repair it.
+		}
+		if err != nil || e.hash == end.hash {
 			return err
 		}
 	}

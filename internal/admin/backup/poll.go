@@ -52,9 +52,7 @@ func (s *saver) pollNameNodes(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(all, func(n *nameNode) bool { return slices.Contains(t.nameNodes, n.rpcAddress) }) {
-		s.notef("the target is in the namespace that is being backed up, and would be lost with it")
-	}
+	s.ownNamespace = slices.ContainsFunc(all, func(n *nameNode) bool { return slices.Contains(t.nameNodes, n.rpcAddress) })
 	errs := make([]error, len(all))
 	var wg sync.WaitGroup
 	for i, n := range all {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"path"
+	"slices"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
@@ -17,14 +18,23 @@ func (s *saver) loadLatestEntries(ctx context.Context, t *Target) (err error) {
 	if s.chain, err = t.openChain(s.result.Journal); err != nil {
 		return err
 	}
+	s.readBack.collect()
 	s.head, err = s.chain.readHead()
+	if filestore.IsDamage(err) && len(s.chain.numbers) > 0 {
+		s.damagedFrom = slices.Max(s.chain.numbers)
+	}
 	if s.head == nil {
+		if err == nil { // A rewind to the beginning leaves the tail.
+			s.tailLast, _, err = s.chain.listTails()
+		}
 		return err
 	}
 	s.identity = s.head.Identity
 	var segments []*entry // newest first
 	var checkErr error
+	var oldest *entry
 	err = s.chain.walkBack(s.head, func(e *entry) bool {
+		oldest = e
 		if e.canPrecedeTail() {
 			s.lastSegment = cmp.Or(s.lastSegment, e)
 		}
@@ -53,6 +63,10 @@ func (s *saver) loadLatestEntries(ctx context.Context, t *Target) (err error) {
 		}
 	})
 	inaccessible := err != nil && !filestore.IsDamage(err)
+	if filestore.IsDamage(err) && !filestore.Refused(err) {
+		s.damagedFrom = oldest.Number - 1
+	}
+	s.segments = segments
 	if checkErr != nil || s.lastSegment == nil || inaccessible {
 		return cmp.Or(checkErr, err, errors.New("the backup contains no segment"))
 	}
@@ -91,12 +105,16 @@ func (s *saver) loadTail(ctx context.Context) (err error) {
 	return err
 }
 
-// fileLooksIntact reports whether the data file of e appears to be intact. A file of the expected size is trusted. If
-// the size differs or was not recorded, fileLooksIntact reads the file and verifies its hash.
+// fileLooksIntact reports whether the data file of e appears to be intact. A file of the expected size is trusted, unless
+// it was found corrupt when it was read back. If the size differs, fileLooksIntact reads the file and verifies its hash.
 func (s *saver) fileLooksIntact(ctx context.Context, e *entry) (bool, error) {
+	if why := s.readBack.checked[e.hash].corruption; why != nil {
+		s.notef("the backup is corrupt: %v", why)
+		return false, nil
+	}
 	size, err := s.chain.store.Size(s.dataFilePath(e))
 	verifiedSize, verified := s.verifiedSizes[e.hash]
-	sizeMatches := size == e.CompressedSize || (verified && size == verifiedSize)
+	sizeMatches := size == e.CompressedSize || e.CompressedSize == 0 || (verified && size == verifiedSize)
 	if err == nil && size > 0 && sizeMatches {
 		return true, nil
 	}
@@ -153,13 +171,42 @@ func (s *saver) repairSegments(ctx context.Context) error {
 	return nil
 }
 
-// rewrite replaces the damaged data file of e. This need not be atomic: after an interruption, the next backup finds
-// the file missing or truncated, and tries again.
+// rewrite replaces the damaged data file of e. The old file stays until the new one is complete, because it may only be on a DataNode
+// that is down.
 func (s *saver) rewrite(ctx context.Context, e *entry, content io.Reader) error {
-	if err := s.chain.store.RemoveAll(s.dataFilePath(e)); err != nil {
+	tmp := s.dataFilePath(e) + partialMarker
+	if err := s.chain.store.RemoveAll(tmp); err != nil {
 		return err
 	}
-	return s.chain.store.Write(s.dataFilePath(e), func(w io.Writer) error {
-		return s.chain.pack(ctx, new(entry), w, fillFrom(content))
-	})
+	err := s.chain.store.Write(tmp, func(w io.Writer) error { return s.chain.pack(ctx, new(entry), w, fillFrom(content)) })
+	if err != nil {
+		return err
+	}
+	return s.replaceDataFile(e, tmp)
+}
+
+func (s *saver) replaceDataFile(e *entry, with string) error {
+	if err := s.chain.store.RenameDir(with, s.dataFilePath(e)); err != nil {
+		return err
+	}
+	delete(s.readBack.checked, e.hash)
+	return nil
+}
+
+// repairImage replaces a damaged image with the download in dir, if that has the same content. It reports whether it has done so.
+func (s *saver) repairImage(download *entry, dir string) (bool, error) {
+	for _, e := range s.damaged {
+		// With another size, each later backup would have to read the whole file before it saves anything.
+		sameSize := e.CompressedSize == download.CompressedSize || e.CompressedSize == 0
+		if !e.isImage() || e.Last != download.Last || e.SHA256 != download.SHA256 || !sameSize {
+			continue
+		}
+		if err := s.replaceDataFile(e, path.Join(dir, e.fileName()+".zst")); err != nil {
+			return false, err
+		}
+		s.notef("%s was repaired in the backup with a NameNode's copy", e.fileName())
+		s.lastImage = e
+		return true, nil
+	}
+	return false, nil
 }

@@ -1,14 +1,15 @@
 package backup
 
 import (
+	"io"
 	"path"
 	"testing"
 
 	"gojn/internal/testing/nodetest"
 )
 
-// TestSaveRepairsNeededFiles: a backup succeeds only if the files needed to restore the latest transaction are present.
-// It replaces missing or truncated files where it can.
+// TestSaveRepairsNeededFiles: a backup succeeds only if the files needed to restore the latest transaction are intact.
+// It replaces missing, truncated or changed files where it can.
 func TestSaveRepairsNeededFiles(t *testing.T) {
 	const (
 		first   = "0000000001/edits_0000000000000000001-0000000000000000003.zst"
@@ -34,20 +35,19 @@ func TestSaveRepairsNeededFiles(t *testing.T) {
 		"the tail":                         {tail, 3, log, "ok"},
 		"the tail's entry":                 {path.Dir(tail) + "/entry.json", 3, log, "ok"},
 		"the same, and the nodes' is cut":  {path.Dir(tail) + "/entry.json", 3, ".1. .2. .3. .+", "the saved in-progress segment up to txid 11 is corrupt"},
-		"the image's entry":                {path.Dir(image) + "/entry.json", 3, log, damaged},
-		"the same, with a later one":       {path.Dir(image) + "/entry.json", 6, log, "ok"},
+		"the image's entry":                {path.Dir(image) + "/entry.json", 3, log, "ok"},
+		"the same, after a purge":          {path.Dir(image) + "/entry.json", 3, "___ ___ ___ .4+", damaged},
+		"the newest entry":                 {path.Dir(third) + "/entry.json", 3, log, "ok"},
+		"the newest entry, after a purge":  {path.Dir(third) + "/entry.json", 3, "___ ___ ___ .4+", "failed: cannot read the backup's newest"},
+		"the image's, with a later one":    {path.Dir(image) + "/entry.json", 6, log, "ok"},
 	} {
-		for how, cut := range map[string]bool{"gone": false, "cut": true} {
+		for _, how := range []string{"gone", "cut", "changed"} {
 			t.Run(name+" is "+how, func(t *testing.T) {
 				w := newFixture(t)
 				w.setCluster(3, ".1. .2.").wantSave("ok")
 				w.setCluster(3, log).wantSave("ok")
 				file := "/saved/ns1/" + tt.file
-				_, err := w.store.Size(file)
-				nodetest.Must(t, err)
-				if nodetest.Must(t, w.store.RemoveAll(file)); cut {
-					nodetest.Must(t, writeText(w.store, "/", file, "x"))
-				}
+				w.damage(file, how)
 				w.setCluster(tt.image, tt.log)
 				for range 2 {
 					w.wantSave(tt.want)
@@ -55,7 +55,30 @@ func TestSaveRepairsNeededFiles(t *testing.T) {
 				if p, err := w.plan("latest"); (err == nil && p.TxID == 11) != (tt.want == "ok") || w.saved.UpTo.IsZero() == (tt.want == "ok") {
 					t.Errorf("restore: %v; saved up to %v", err, w.saved.UpTo)
 				}
+				if w.saved.Unsafe == (tt.want == "ok") {
+					t.Errorf("unsafe: %t", w.saved.Unsafe)
+				}
 			})
 		}
 	}
+}
+
+// damage removes a file of the backup, cuts it short, or changes one of its bytes.
+func (w *fixture) damage(file, how string) {
+	w.Helper()
+	var content []byte
+	nodetest.Must(w.T, w.store.Read(file, func(r io.Reader) (err error) {
+		content, err = io.ReadAll(r)
+		return err
+	}))
+	nodetest.Must(w.T, w.store.RemoveAll(file))
+	switch how {
+	case "gone":
+		return
+	case "cut":
+		content = content[:1]
+	default:
+		content[len(content)*2/3] ^= 1
+	}
+	nodetest.Must(w.T, writeText(w.store, "/", file, string(content)))
 }

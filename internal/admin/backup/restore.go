@@ -26,7 +26,8 @@ type Plan struct {
 	Journal string `json:"journal"`
 	Identity
 	Dir      string       `json:"dir"`
-	TxID     storage.TxID `json:"txId"` // last txid to restore
+	Script   string       `json:"script"` // the path of the script that runs the steps
+	TxID     storage.TxID `json:"txId"`   // last txid to restore
 	Image    storage.TxID `json:"imageTxId"`
 	Segments int          `json:"segments"`
 	Use      JournalUse   `json:"journalUse"`
@@ -115,6 +116,7 @@ func (t *Target) Plan(
 	p.Warnings = append(p.warnings(c), p.Warnings...)
 	p.describeBoundary(ctx, c, to)
 	p.script = s
+	p.Script = s.scriptName()
 	p.Steps = s.steps()
 	return p, context.Cause(ctx)
 }
@@ -215,9 +217,12 @@ func (p *Plan) warnings(c *catalog) []string {
 	return list
 }
 
-// Write atomically creates the restored NameNode directory.
+// Write atomically creates the restored NameNode directory, and then writes the script beside it.
 func (p *Plan) Write(ctx context.Context, progress func(done, total int)) error {
-	return p.write(ctx, localStore{vfs.OS()}, progress)
+	if err := p.write(ctx, localStore{vfs.OS()}, progress); err != nil {
+		return err
+	}
+	return p.writeScript()
 }
 
 func (p *Plan) write(ctx context.Context, out filestore.Store, progress func(done, total int)) error {

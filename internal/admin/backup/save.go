@@ -54,6 +54,9 @@ type Saved struct {
 	// Problems lists conditions that limit what can be restored. Notes are only informational.
 	Problems []string `json:"problems,omitempty"`
 	Notes    []string `json:"notes,omitempty"`
+	// Unsafe is set if the latest transaction cannot be restored because of corruption, or if the backup would be lost with the cluster.
+	// An earlier value of UpTo is then void.
+	Unsafe bool `json:"-"`
 }
 
 // A saver holds the state of one call of Save. A restore also uses a saver to compare the live journal with the backup.
@@ -73,31 +76,71 @@ type saver struct {
 	tail                 *entry
 	tailLast             storage.TxID
 	tailValid, wroteTail bool
+	ownNamespace         bool                       // set if the target is in the namespace that is being backed up
+	segments             []*entry                   // the segments that a restore of the latest transaction may need
+	damagedFrom          int                        // the lowest number of a needed entry whose entry.json is damaged, or 0
 	damaged              []*entry                   // entries near the end of the chain whose files are missing or corrupt
 	minImageTxID         storage.TxID               // older images are useless, because edits after them are lost
 	localSegments        map[storage.Range]*nameDir // local directories with segments that the JournalNodes have purged
 }
 
 // Save adds the committed segments and the newest image to the target, unless they are already there, and updates the
-// saved prefix of the in-progress segment. The result is valid even if Save returns an error.
+// saved prefix of the in-progress segment. It then reads back the files that a restore of the latest transaction needs, and saves
+// corrupt ones again. In a continuous backup the reading continues in the background, and a later call acts on what it finds. The
+// result is valid even if Save returns an error.
 func (t *Target) Save(ctx context.Context, from Source, progress func(done, total int)) (Saved, error) {
-	s := &saver{Source: from, result: Saved{Journal: from.Journal.ID}}
-	if s.Session == nil {
-		s.Session = new(Session)
-		defer s.Close()
+	if from.Session == nil {
+		from.Session = new(Session)
+		defer from.Close()
 	}
-	err := s.run(ctx, t, progress)
+	if from.isOneTime() {
+		from.readBack = readBack{}
+	}
+	result := Saved{Journal: from.Journal.ID}
+	for attempt := 1; ; attempt++ {
+		s := &saver{Source: from, result: result}
+		err := s.run(ctx, t, progress)
+		again := false
+		if err == nil {
+			again, err = s.readBackNeededFiles(ctx, progress)
+		}
+		if again && attempt == maxSaveAttempts {
+			s.problemf("files of the backup are still corrupt after they were saved again: check the target's disk")
+			s.result.Unsafe = true
+		}
+		if !again || attempt == maxSaveAttempts {
+			return s.summary(), cmp.Or(context.Cause(ctx), err)
+		}
+		result = s.result
+		result.UpTo = time.Time{}
+	}
+}
+
+// maxSaveAttempts limits how often a one-time backup saves and reads back.
+const maxSaveAttempts = 3
+
+// summary returns the result, completed with where the backup now ends.
+func (s *saver) summary() Saved {
 	if s.tailValid {
 		s.result.LastInProgress = s.tail.Last
 	}
-	if s.lastSegment != nil {
+	if s.lastSegment != nil && s.head != nil {
 		s.result.Last = s.lastSegment.Last
 		s.result.Hash = s.head.hash
 	}
 	if s.lastImage != nil {
 		s.result.Image = &s.lastImage.Last
 	}
-	return s.result, cmp.Or(context.Cause(ctx), err)
+	lacksImage := s.lastImage == nil && (s.minImageTxID > 0 || len(s.damaged) > 0)
+	if lacksImage || s.result.Unsafe {
+		s.result.Unsafe = true
+		s.result.UpTo = time.Time{}
+	}
+	if s.ownNamespace && s.head != nil {
+		s.problemf("the backup is not safe: %s; start a new backup in another target", ownNamespaceMessage)
+		s.result.Unsafe = true // UpTo stays, so that old entries still expire.
+	}
+	return s.result
 }
 
 func (s *saver) notef(format string, args ...any) {
@@ -113,7 +156,17 @@ func (s *saver) problemf(format string, args ...any) {
 }
 
 func (s *saver) run(ctx context.Context, t *Target, progress func(done, total int)) error {
-	if err := s.loadLatestEntries(ctx, t); filestore.IsDamage(err) {
+	err := s.loadLatestEntries(ctx, t)
+	if s.damagedFrom > 0 && (err == nil || filestore.IsDamage(err)) {
+		if rewound, failed := s.rewind(ctx, t); failed != nil {
+			return failed
+		} else if rewound {
+			*s = saver{Source: s.Source, result: s.result}
+			return s.run(ctx, t, progress)
+		}
+	}
+	if filestore.IsDamage(err) {
+		s.result.Unsafe = true
 		return fmt.Errorf("cannot read the backup's newest entries: %w; if the backup is corrupt, continue with a new target", err)
 	} else if err != nil {
 		return err
@@ -129,6 +182,9 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	}
 	asOf, err := s.pollCluster(ctx, t)
 	if err != nil {
+		return err
+	}
+	if err := s.checkOutsideNamespace(t); err != nil {
 		return err
 	}
 	if readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); readable < s.quorum.Majority() {
@@ -187,6 +243,7 @@ func (s *saver) judgeEnd(lastAcked storage.TxID, known bool, asOf time.Time, rea
 		s.problemf("too few JournalNodes are healthy to confirm that the journal ends at txid %d: run journalnode status",
 			last)
 	case last < s.tailLast:
+		s.result.Unsafe = true
 		s.problemf("the saved in-progress segment up to txid %d is corrupt, and the nodes do not have all of its edits",
 			s.tailLast)
 	case last < lastAcked:

@@ -228,6 +228,9 @@ func (s *saver) finishTransfer(ctx context.Context, transfer *imageTransfer) err
 	if e == nil || e.ContiguousFrom != s.lastSegment.ContiguousFrom || !s.isUsefulImage(e.Last) {
 		return nil
 	}
+	if repaired, err := s.repairImage(e, transfer.dir); repaired || err != nil {
+		return err
+	}
 	head := cmp.Or(s.head, new(entry))
 	e.Format = entryFormat
 	e.Number = head.Number + 1

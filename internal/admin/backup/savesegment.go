@@ -168,6 +168,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 // recordSavedSegment updates the saver's state after segment e has been appended to the backup.
 func (s *saver) recordSavedSegment(e *entry) {
 	s.lastSegment = e
+	s.segments = append(s.segments, e)
 	s.tailValid = false
 	s.result.Segments++
 }

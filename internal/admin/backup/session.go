@@ -9,12 +9,13 @@ import (
 // A Session holds the state that the backup of one journal carries from one call of Save to the next. The zero value is
 // suitable for a one-time backup.
 type Session struct {
-	// OpenTarget is set for a continuous backup. It opens the target again so that an image can be saved in the background.
+	// OpenTarget is set for a continuous backup. It opens the target again for work in the background.
 	OpenTarget func(context.Context) (*Target, error)
 	// ImageWait limits how long Save waits for an image in a continuous backup. If the image takes longer, a later call adds
 	// it to the backup.
 	ImageWait time.Duration
 
+	readBack        readBack
 	inProgress      *inProgressSegment
 	transfer        *imageTransfer
 	olderImages     [][]imageSource  // sources of each older local image still to be saved, by ascending txid
@@ -44,8 +45,9 @@ func (s *saver) discoverVersionCached(ctx context.Context, n *nameNode) error {
 	return nil
 }
 
-// Close releases the session's temporary file and cancels any image transfer in progress.
+// Close releases the session's temporary file and cancels its work in the background.
 func (s *Session) Close() {
+	s.readBack.stop()
 	s.discardInProgressSegment()
 	if s.transfer != nil {
 		s.transfer.cleanUp()

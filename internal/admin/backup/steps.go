@@ -10,16 +10,21 @@ import (
 	"gojn/internal/base/shell"
 )
 
-// A Step is a group of bash commands that the operator runs after a restore, as root or as the daemon's user. Each command
-// is safe to run after an earlier one has failed, because a terminal runs every line that is pasted into it.
+// A Step is a group of bash commands that the operator runs after a restore, as root or as the daemon's user. A person runs it by its
+// number, with the script.
 type Step struct {
 	Where string `json:"where"`
 	What  string `json:"what"`
-	// Commands are for scripts. Each is one line, and depends on no variable or function of another.
+	// Commands are for programs. Each is one line, needs neither the script nor a variable or function of another command, and is safe to
+	// run after an earlier one has failed.
 	Commands []string `json:"commands"`
-	// Text has the same commands for a person, without the functions that [Plan.Functions] returns.
-	Text string `json:"-"`
+
+	body      string // the commands, as the body of a function
+	hostCheck string // the function of script.sh that fails on a host that the step is not for
 }
+
+// A hostGroup names the hosts that a step is for.
+type hostGroup struct{ text, check string }
 
 // A Daemon is the name of an HDFS daemon in Hadoop's scripts and in its systemd unit.
 type Daemon string
@@ -57,6 +62,7 @@ type restoreScript struct {
 	restoredDir string
 	use         JournalUse
 	now         time.Time
+	inScript    bool     // set if the commands may also call the functions of script.sh
 	systemd     []Daemon // Hadoop's scripts start and stop the other daemons
 }
 
@@ -71,13 +77,18 @@ func (p *Plan) UseSystemd(daemons []Daemon) {
 // Unless the journal is kept, the DataNodes must be restarted, because they ignore a NameNode that claims to be active
 // with a lower txid than the previous active one (BPOfferService.updateActorStatesFromHeartbeat).
 func (s restoreScript) steps() (list []Step) {
-	const journalNodes, dataNodes, controllers = "each JournalNode", "each DataNode", "each NameNode with a failover controller"
-	add := func(when bool, where, what string, commands ...string) {
+	first := hostGroup{fmt.Sprintf("%s (%s)", s.ID, s.Host), "on_first_namenode"}
+	others := hostGroup{"each other NameNode", "on_other_namenode"}
+	nameNodes := hostGroup{"each NameNode", "on_namenode"}
+	controllers := hostGroup{"each NameNode with a failover controller", "on_namenode"}
+	journalNodes := hostGroup{"each JournalNode", "on_journalnode"}
+	dataNodes := hostGroup{"each DataNode", "on_datanode"}
+	backupHost := hostGroup{"the host that runs gojn-backup", "on_any_host"}
+	add := func(when bool, where hostGroup, what string, commands ...string) {
 		if when {
 			list = append(list, newStep(where, what, commands))
 		}
 	}
-	first := fmt.Sprintf("%s (%s)", s.ID, s.Host)
 	fs := shell.Quote("hdfs://" + s.Nameservice)
 	rewinds := s.use != JournalKept
 	leave := "forceExit" // "leave" is refused if there are blocks newer than the restore point
@@ -90,7 +101,7 @@ func (s restoreScript) steps() (list []Step) {
 		`{ test ! -e "${dirs[0]}/current/VERSION" || fail "${dirs[0]} has a journal: start the JournalNodes and restore again"; }`))
 	add(rewinds, dataNodes, "stop it", s.stop(dataNodeDaemon))
 	add(s.AutomaticFailover, controllers, "stop the ZKFC", chained(s.guard(), s.controlOnly("stop", zkfcDaemon)))
-	add(true, "each NameNode", "stop it", s.stop(nameNodeDaemon))
+	add(true, nameNodes, "stop it", s.stop(nameNodeDaemon))
 	// Stop all JournalNodes before starting any. Otherwise a restarted node could copy the old journal from another
 	// node (dfs.journalnode.enable.sync.format).
 	add(s.use == JournalUnknown, journalNodes, "stop it", s.stop(journalNodeDaemon))
@@ -104,7 +115,7 @@ func (s restoreScript) steps() (list []Step) {
 		what += "; then initialize the shared edits"
 	}
 	add(true, first, what, s.install())
-	add(true, "each other NameNode", "once "+s.ID+" has started, move this NameNode's directories aside and bootstrap it as a standby",
+	add(true, others, "once "+s.ID+" has started, move this NameNode's directories aside and bootstrap it as a standby",
 		s.bootstrap())
 	add(s.AutomaticFailover, controllers, "once all NameNodes have started, start the ZKFC", s.controlOnly("start", zkfcDaemon))
 	// Each NameNode is tried in turn: the image may have come from an observer, which refuses to become active.
@@ -115,18 +126,16 @@ func (s restoreScript) steps() (list []Step) {
 		`test "$(conf dfs.ha.nn.not-become-active-in-safemode)" = true || hdfs dfs -ls `+fs+"/")
 	add(rewinds, dataNodes, "start the DataNode; from here on it may delete the blocks of all files that were not restored",
 		s.controlOnly("start", dataNodeDaemon))
-	await := chained(s.guard(), call("await_datanodes", s.restoredDir)+" "+fs)
-	finish := call("finish", s.restoredDir)
 	add(rewinds, first, "wait for the DataNodes, leave safe mode, and list the files with missing blocks",
-		chained(await, fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave), finish), "hdfs fsck "+fs+"/")
-	add(!rewinds, first, "wait for the DataNodes, and check the files", chained(await, finish), "hdfs fsck "+fs+"/")
-	add(rewinds, "the host that runs gojn-backup", "give the backup a new target, because the old one cannot be continued",
+		s.finish(fs, fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave))...)
+	add(!rewinds, first, "wait for the DataNodes, and check the files", s.finish(fs)...)
+	add(rewinds, backupHost, "give the backup a new target, because the old one cannot be continued",
 		call("change_backup_target", "/etc/default/gojn-backup", "after-restore-"+s.timestamp()))
 	return list
 }
 
-func newStep(where, what string, commands []string) Step {
-	step := Step{Where: where, What: what, Text: strings.Join(commands, "\n")}
+func newStep(where hostGroup, what string, commands []string) Step {
+	step := Step{Where: where.text, What: what, body: chained(commands...), hostCheck: where.check}
 	for _, command := range commands {
 		step.Commands = append(step.Commands, functions.Standalone(command))
 	}
@@ -164,13 +173,17 @@ func (s restoreScript) choose(d Daemon) string {
 
 // control returns a command that starts or stops the daemon that was chosen last.
 func (s restoreScript) control(verb string, d Daemon) string {
+	format := `as_user "$user" hadoop-daemon.sh %[1]s %[2]s`
 	switch {
 	case slices.Contains(s.systemd, d):
-		return fmt.Sprintf("systemctl %s hadoop-hdfs-%s", verb, d)
+		format = "systemctl %[1]s hadoop-hdfs-%[2]s"
 	case compat.DaemonOption.In(compat.VersionOf(s.Release)):
-		return fmt.Sprintf(`as_user "$user" hdfs --daemon %s %s`, verb, d)
+		format = `as_user "$user" hdfs --daemon %[1]s %[2]s`
 	}
-	return fmt.Sprintf(`as_user "$user" hadoop-daemon.sh %s %s`, verb, d)
+	if s.inScript {
+		format = "control %[1]s %[2]s " + format
+	}
+	return fmt.Sprintf(format, verb, d)
 }
 
 // controlOnly is like control, for a step that does nothing else with the daemon.
@@ -211,8 +224,25 @@ func (s restoreScript) install() string {
 }
 
 // bootstrap returns a command that stops a NameNode, moves aside the directories that -bootstrapStandby would format,
-// bootstraps the NameNode and starts it. If repeated, it moves them aside again under a new name.
+// bootstraps the NameNode and starts it. If repeated, it moves them aside again under a new name. The script skips that once the step
+// has succeeded, because this NameNode may be active by then.
 func (s restoreScript) bootstrap() string {
-	return chained(s.stop(nameNodeDaemon), call("move_name_dirs", s.movedAsideName()),
-		`as_user "$user" hdfs namenode -bootstrapStandby -force`, s.control("start", nameNodeDaemon))
+	command := chained(s.stop(nameNodeDaemon), call("move_name_dirs", s.movedAsideName()),
+		`as_user "$user" hdfs namenode -bootstrapStandby -force`)
+	if s.inScript {
+		command = fmt.Sprintf("if is_done \"$step\"; then %s; else\n  %s\nfi", s.choose(nameNodeDaemon), command)
+	}
+	return chained(command, s.control("start", nameNodeDaemon))
+}
+
+// finish returns the commands that wait for the DataNodes, run the given ones, record the end of the restore, and check the files.
+func (s restoreScript) finish(fs string, commands ...string) []string {
+	await := call("await_datanodes", s.restoredDir) + " " + fs
+	end := chained(slices.Concat([]string{await}, commands, []string{call("finish", s.restoredDir)})...)
+	fsck := "hdfs fsck " + fs + "/"
+	if s.inScript { // Missing blocks are expected after a restore, and no repetition would bring them back.
+		return []string{fmt.Sprintf("if %s 2>/dev/null; then\n  %s\nfi", s.guard(), end),
+			"{ " + fsck + " || echo 'The restore has finished, but fsck reports a problem: see above.'; }"}
+	}
+	return []string{chained(s.guard(), end), fsck}
 }

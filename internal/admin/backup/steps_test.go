@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode"
 
 	"gojn/internal/testing/nodetest"
 )
@@ -108,20 +109,11 @@ func TestSteps_DestroyNothing(t *testing.T) {
 	}
 }
 
-// TestSteps_Lines: the lines for a person fit on a screen, and each command for a script is one line.
+// TestSteps_Lines: each command for a program is one line.
 func TestSteps_Lines(t *testing.T) {
-	p := &Plan{script: restoreScript{Origin: Origin{Nameservice: "ns1"}, use: JournalReplaced}}
-	p.UseSystemd(nil)
-	text := p.Functions()
-	for _, step := range p.Steps {
-		text += step.Text + "\n"
-		if strings.Contains(strings.Join(step.Commands, ""), "\n") {
+	for _, step := range (restoreScript{use: JournalReplaced}).steps() {
+		if strings.ContainsFunc(strings.Join(step.Commands, ""), unicode.IsControl) {
 			t.Errorf("several lines: %q", step.Commands)
-		}
-	}
-	for line := range strings.Lines(text) {
-		if len(line) > 140 {
-			t.Errorf("too long: %s", line)
 		}
 	}
 }
@@ -198,7 +190,7 @@ func TestSteps_End(t *testing.T) {
 	nodetest.Must(t, os.Remove(dir+"/finished"))
 	run(last, "LIVE='dn1:today dn2:today'", "\nran dfsadmin .*forceExit\n<nil>")
 	for i, step := range steps {
-		if i == 0 || strings.Contains(step.Text, " stop ") || strings.Contains(step.Text, "install_once") {
+		if i == 0 || strings.Contains(step.body, " stop ") || strings.Contains(step.body, "install_once") {
 			run(step, "", "^this restore has finished.*\nexit status 1")
 		}
 	}
@@ -206,15 +198,16 @@ func TestSteps_End(t *testing.T) {
 
 func TestChangeBackupTarget(t *testing.T) {
 	for old, want := range map[string]string{
-		"/backup/hdfs":                   "/backup/hdfs/after-restore-2",
-		`"hdfs://far/a b/" `:             `"hdfs://far/a b/after-restore-2"`,
-		"/backup/hdfs/after-restore-1-1": "/backup/hdfs/after-restore-2",
+		"=/backup/hdfs":                   "=/backup/hdfs/after-restore-2",
+		" = /x":                           " = /x/after-restore-2",
+		`="hdfs://far/a b/" `:             `="hdfs://far/a b/after-restore-2"`,
+		"=/backup/hdfs/after-restore-1-1": "=/backup/hdfs/after-restore-2",
 	} {
 		file := filepath.Join(t.TempDir(), "gojn-backup")
-		nodetest.WriteFile(t, file, "BACKUP_TARGET="+old+"\nBACKUP_ARGS=--keep 30d\n")
+		nodetest.WriteFile(t, file, "BACKUP_TARGET"+old+"\nBACKUP_ARGS=--keep 30d\n")
 		command := `systemctl() { echo "$@"; }; ` + functions.Standalone(call("change_backup_target", file, "after-restore-2")+` && cat "$0"`)
 		out, err := exec.CommandContext(t.Context(), "bash", "-c", command, file).CombinedOutput()
-		if !strings.HasSuffix(string(out), "restart gojn-backup\nBACKUP_TARGET="+want+"\nBACKUP_ARGS=--keep 30d\n") {
+		if !strings.HasSuffix(string(out), "restart gojn-backup\nBACKUP_TARGET"+want+"\nBACKUP_ARGS=--keep 30d\n") {
 			t.Errorf("%s: %v: %s", old, err, out)
 		}
 	}

@@ -19,6 +19,8 @@ type Target struct {
 	urlPrefix string      // turns a path into a URL, if the target is in HDFS
 	nameNodes []string    // RPC addresses of the target's NameNodes, if it is in HDFS
 	heads     *knownHeads // shared with earlier and later opens of the target; may be nil
+	// blockPool is nil unless the target is in HDFS. It returns the block pool of the file that was read last.
+	blockPool func() string
 	// checkLocation, if not nil, returns an error if the target is an unsuitable location for a new backup of the given
 	// journal.
 	checkLocation func(Source) error
@@ -110,6 +112,24 @@ func createDirAtomically(s filestore.Store, dir string, fill func(tmp string) er
 		return err
 	}
 	return s.RenameDir(tmp, dir)
+}
+
+// probe checks that a file can be written below the existing directory dir, and read back.
+func probe(s filestore.Store, dir string) error {
+	const name = "probe"
+	tmp := path.Join(dir, name+partialMarker+rand.Text()[:8])
+	defer func() { _ = s.RemoveAll(tmp) }() // best effort: readers ignore temporary directories
+	if err := s.Mkdir(tmp); err != nil {
+		return err
+	}
+	if err := writeText(s, tmp, name, name); err != nil {
+		return err
+	}
+	err := s.Read(path.Join(tmp, name), func(r io.Reader) error { return fillFrom(r)(io.Discard) })
+	if err != nil {
+		return fmt.Errorf("a file was written, but cannot be read back: %w", err)
+	}
+	return nil
 }
 
 func writeText(s filestore.Store, dir, name, text string) error {

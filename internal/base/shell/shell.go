@@ -39,3 +39,17 @@ func Cite(command string) string {
 	}
 	return "'" + command + "'"
 }
+
+// Defuse writes the characters that substitute, connect or redirect commands as \xNN. It is for a user's text in a comment, which a pager
+// may break into several lines.
+func Defuse(text string) string {
+	var defused []byte
+	for _, c := range []byte(text) {
+		if strings.IndexByte("$`|&;<>()", c) >= 0 {
+			defused = fmt.Appendf(defused, `\x%02x`, c)
+		} else {
+			defused = append(defused, c)
+		}
+	}
+	return string(defused)
+}

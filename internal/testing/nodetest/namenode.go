@@ -1,6 +1,7 @@
 package nodetest
 
 import (
+	"cmp"
 	"crypto/md5"
 	"encoding/json"
 	"fmt"
@@ -12,13 +13,14 @@ import (
 type NameNode struct {
 	BlockPoolID string
 	CTime       int64
-	TxID        int64 // last txid in the image
+	Namespace   string // ID:cTime:clusterID, if it is not that of the test nodes
+	TxID        int64  // last txid in the image
 	Image       string
 	Damaged     bool // if set, the served image does not match its MD5 digest
 }
 
 func (n NameNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	own := fmt.Sprintf("%d:4711:%d:CID-test", LayoutVersion, n.CTime)
+	own := fmt.Sprintf("%d:%s", LayoutVersion, cmp.Or(n.Namespace, fmt.Sprintf("4711:%d:CID-test", n.CTime)))
 	switch theirs := r.FormValue("storageInfo"); {
 	case r.URL.Path == "/jmx":
 		_, name, _ := strings.Cut(r.FormValue("get"), "::")

@@ -33,7 +33,8 @@ import org.apache.hadoop.util.ToolRunner;
  *
  * <p>One command per line of standard input, one answer per line of standard output:
  * serve CONF DATANODES ends the last cluster, starts a new one, and answers the ports of its RPC, HTTP and first DataNode |
- * route CONF starts a router | kms DIRECTORY starts a KMS | stop ends the DataNodes | zone CONF DIRECTORY BITS | tool CONF CLASS ARGUMENTS |
+ * route CONF starts a router | kms DIRECTORY starts a KMS | stop ends the DataNodes | restart CONF starts the first again |
+ * zone CONF DIRECTORY BITS | tool CONF CLASS ARGUMENTS |
  * lock and unlock take and free the namespace's lock | refused answers how many calls the full queue has refused |
  * try CONF URL USER writes a file below URL and reads it, and answers "works" or the failure; USER is a name, or the keytab of hdfs.
  */
@@ -90,6 +91,9 @@ public class Targets {
     switch (words[0]) {
       case "serve":
         return serve(conf, Integer.parseInt(words[2]));
+      case "restart":
+        startDataNodes(conf, 1);
+        return "";
       case "route":
         Service router = (Service) Class.forName("org.apache.hadoop.hdfs.server.federation.router.Router").getConstructor().newInstance();
         router.init(conf);
@@ -143,6 +147,11 @@ public class Targets {
     UserGroupInformation.setConfiguration(conf);
     NameNode.format(conf);
     nameNode = NameNode.createNameNode(new String[0], conf);
+    startDataNodes(conf, count);
+    return nameNode.getNameNodeAddress().getPort() + " " + nameNode.getHttpAddress().getPort() + " " + dataNodes.get(0).getXferPort();
+  }
+
+  private static void startDataNodes(Configuration conf, int count) throws Exception {
     int port = nameNode.getNameNodeAddress().getPort();
     for (int i = 0; i < count; i++) {
       Configuration own = new Configuration(conf);
@@ -154,7 +163,6 @@ public class Targets {
         || Arrays.stream(nameNode.getRpcServer().getDatanodeReport(DatanodeReportType.LIVE)).filter(n -> n.getRemaining() > 0).count() < count) {
       Thread.sleep(50);
     }
-    return port + " " + nameNode.getHttpAddress().getPort() + " " + dataNodes.get(0).getXferPort();
   }
 
   private static String writeAndRead(Configuration conf, Path file) {

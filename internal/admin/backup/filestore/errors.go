@@ -8,8 +8,11 @@ import (
 	"syscall"
 )
 
-// ErrChecksums means that a file in HDFS is corrupt.
-var ErrChecksums = errors.New("each replica has an invalid checksum")
+// These errors mean that a file in HDFS is corrupt.
+var (
+	ErrChecksums = errors.New("each replica has an invalid checksum")
+	ErrNoReplica = errors.New("no live DataNode has an intact replica of a block")
+)
 
 // An AccessError means that a file could not be accessed, for example because the target is unreachable or was changed
 // concurrently. It does not imply that the backup is corrupt.
@@ -23,7 +26,7 @@ func (e AccessError) Unwrap() error { return e.Err }
 // corrupt.
 func WrapAccessError(err error) error {
 	wrongFileType := errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.EISDIR)
-	if err == nil || errors.Is(err, fs.ErrNotExist) || wrongFileType || errors.Is(err, ErrChecksums) {
+	if err == nil || errors.Is(err, fs.ErrNotExist) || wrongFileType || errors.Is(err, ErrChecksums) || errors.Is(err, ErrNoReplica) {
 		return err
 	}
 	return AccessError{Err: err}

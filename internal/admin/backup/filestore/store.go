@@ -11,11 +11,13 @@ const (
 )
 
 // A Store is a file system that holds backups. Paths are absolute. The effects of Mkdir, MkdirAll, Write and RenameDir
-// are durable when they return. The methods List, Read and Size classify their errors with WrapAccessError. A Store is
-// safe for concurrent use.
+// are durable when they return, as far as the file system allows. The methods List, Files, Read and Size classify their errors
+// with WrapAccessError. A Store is safe for concurrent use.
 type Store interface {
 	// List returns the sorted names of the subdirectories of dir.
 	List(dir string) ([]string, error)
+	// Files returns the sorted names of the files in dir.
+	Files(dir string) ([]string, error)
 	Read(name string, use func(io.Reader) error) error
 	Size(name string) (int64, error)
 	// Mkdir creates dir unless it already exists. It fails if the parent directory is missing.

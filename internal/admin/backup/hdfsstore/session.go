@@ -42,8 +42,10 @@ type session struct {
 	cancel context.CancelFunc // closes all connections, which Client.Close does not do
 	owner  *hdfs.FileStatus   // status of the target directory, or of its nearest existing ancestor
 
-	pipelines      sync.Map    // maps a file name to the []dataNode of the block being written
-	dataNodeFailed atomic.Bool // set once a connection to a DataNode has failed
+	pipelines      sync.Map      // maps a file name to the []dataNode of the block being written
+	lostFiles      sync.Map      // the names of the files that have a missing or corrupt block
+	blockPool      *atomic.Value // see Store.BlockPool
+	dataNodeFailed atomic.Bool   // set once a connection to a DataNode has failed
 }
 
 // recoverAsError, when deferred, converts a panic into an error. The HDFS library can panic because it does not
@@ -77,7 +79,7 @@ func (p *Store) connect(ctx context.Context) (*session, error) {
 				backoffs:     &p.backoffs[i],
 				timeout:      connectTimeout,
 			}
-			s := &session{Config: p.Config, nameNodeClient: client}
+			s := &session{Config: p.Config, nameNodeClient: client, blockPool: &p.blockPool}
 			s.ctx, s.cancel = context.WithCancel(ctx)
 			detach := context.AfterFunc(search, s.cancel)
 			err := admin.Sleep(search, time.Duration(i)*connectStagger)
@@ -238,10 +240,26 @@ func (s *session) forward(method string, request []byte) ([]byte, error) {
 	case method == "create" || method == "getFileInfo":
 		response = appendField(nil, 1, string(withoutField(first, fileEncryptionInfo)))
 	case method == "getBlockLocations":
+		s.inspectBlocks(string(protoField(request, 1)), first)
 		// Clear underConstruction, so that a file left open by a killed backup is treated as truncated.
 		response = appendField(response, 1, "\x18\x00")
 	}
 	return response, err
+}
+
+// inspectBlocks records a file's block pool, and whether the NameNode knows an intact replica of each block in the LocatedBlocksProto.
+func (s *session) inspectBlocks(name string, locatedBlocks []byte) {
+	const blocks, extendedBlock, locs, corrupt = 2, 1, 3, 4 // field numbers
+	s.lostFiles.Delete(name)
+	eachField(locatedBlocks, func(n protowire.Number, _, block []byte) {
+		if n != blocks {
+			return
+		}
+		s.blockPool.Store(string(protoField(protoField(block, extendedBlock), 1)))
+		if protoField(block, locs) == nil || protoVarint(block, corrupt) != 0 {
+			s.lostFiles.Store(name, true)
+		}
+	})
 }
 
 // A relayConn stands in for the HDFS library's connection to a NameNode, and forwards the library's calls to gojn's RPC

@@ -25,14 +25,15 @@ import (
 	"gojn/internal/base/shell"
 )
 
-// A Store is a store in HDFS. It considers a file durable once the file is closed and the NameNode knows its
-// replicas.
+// A Store is a store in HDFS. It considers a file written once the file is closed and the NameNode knows its replicas. The DataNodes may
+// not have synced it yet: that takes the flag syncBlock on each block's last packet, which the HDFS library cannot send.
 type Store struct {
 	ctx context.Context
 	Config
 	initialDelay time.Duration  // delay before the first retry; it doubles with each further retry
 	failFast     atomic.Bool    // set once an operation gives up; later ones, perhaps thousands, retry only once
 	backoffs     []atomic.Int32 // nameNodeClient.backoffs for each of nameNodes
+	blockPool    atomic.Value
 
 	connCtx context.Context // canceled to close all connections
 	cancel  func()
@@ -75,7 +76,7 @@ func isTransient(err error) bool {
 	if errors.As(err, &remote) {
 		return strings.HasSuffix(remote.Exception(), ".RetriableException")
 	}
-	definitive := []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, syscall.ENOTEMPTY, errDenied}
+	definitive := []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, syscall.ENOTEMPTY, errDenied, filestore.ErrNoReplica}
 	for _, target := range definitive {
 		if errors.Is(err, target) {
 			return false
@@ -120,6 +121,9 @@ func (s *Store) withRetry(op func(*session) error) error {
 				err, shell.Quote(s.Root))
 		case c != nil && err.Error() == "invalid checksum" && !c.dataNodeFailed.Load():
 			err = filestore.ErrChecksums
+		case c != nil && strings.HasPrefix(err.Error(), "read failed: ERROR (") && !c.dataNodeFailed.Load():
+			// The DataNodes respond, but cannot serve the block. A NameNode of 2.7 keeps listing a replica that was lost in a restart.
+			err = fmt.Errorf("%w: %s", filestore.ErrNoReplica, firstLine(err.Error()))
 		case weakProtectionPattern.MatchString(err.Error()):
 			err = fmt.Errorf("%w; the target cluster offers weaker SASL protection than the site files require: "+
 				"if that cluster has its own site files, specify their directory with --target-config", err)
@@ -165,6 +169,12 @@ func (s *Store) discardSession(c *session) {
 	}
 }
 
+// BlockPool returns the ID of the block pool of the file that was read last, or "" if there is none.
+func (s *Store) BlockPool() string {
+	id, _ := s.blockPool.Load().(string)
+	return id
+}
+
 // Close implements [filestore.Store].
 func (s *Store) Close() error {
 	s.cancel()
@@ -178,12 +188,17 @@ func (s *Store) Close() error {
 }
 
 // List implements [filestore.Store].
-func (s *Store) List(dir string) (names []string, err error) {
+func (s *Store) List(dir string) ([]string, error) { return s.list(dir, false) }
+
+// Files implements [filestore.Store].
+func (s *Store) Files(dir string) ([]string, error) { return s.list(dir, true) }
+
+func (s *Store) list(dir string, files bool) (names []string, err error) {
 	err = s.withRetry(func(c *session) error {
 		entries, err := c.ReadDir(dir)
 		names = nil
 		for _, e := range entries {
-			if e.IsDir() {
+			if e.IsDir() != files {
 				names = append(names, e.Name())
 			}
 		}
@@ -232,6 +247,9 @@ func (r *reader) Read(p []byte) (n int, err error) {
 		n, err = r.file.Read(p)
 		if n > 0 || err == io.EOF { //nolint:errorlint // a wrapped EOF means a lost connection
 			return nil
+		}
+		if _, lost := c.lostFiles.Load(r.name); lost && err != nil {
+			return filestore.ErrNoReplica
 		}
 		return err
 	})

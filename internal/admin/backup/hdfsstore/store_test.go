@@ -57,7 +57,7 @@ func TestHDFSReadSkipsBadReplicas(t *testing.T) {
 		"no good replica":     {[]string{hdfstest.DataNode(t, 700, -1), hdfstest.DataNode(t, 701, -1)}, "invalid checksum true"},
 		"no DataNode":         {[]string{nodetest.FreePort(t)}, "connection refused false"},
 		"one bad, one away":   {[]string{nodetest.FreePort(t), hdfstest.DataNode(t, 700, -1)}, " false"},
-		"no location":         {nil, "no available datanodes false"},
+		"no location":         {nil, "intact replica of a block true"},
 		"no DataNode's words": {[]string{hdfstest.ServeTCP(t, func(in *bufio.Reader, conn net.Conn) {
 			_, _ = conn.Write([]byte("\x01\xff"))
 			hdfstest.NeverRespond(in, conn)
