@@ -113,7 +113,7 @@ func newWiredNode(t testing.TB, fsys vfs.FS) *wiredNode {
 	n.web = servlet.NewHandler(servlet.Config{
 		Journals: nodeJournals{node},
 		Beans:    func() []jmx.Bean { return node.Beans(info) },
-		Health:   func() health.Node { return nodeHealth(node) },
+		Health:   func(string) health.Node { return nodeHealth(node) },
 	})
 	return n
 }

@@ -25,20 +25,39 @@ type problems struct {
 // Health returns the health of the node's journals, sorted by ID. It covers journals that are open, that failed to
 // open, that are in Config.Named, or that were left closed at startup because they are not in Config.Named. Health
 // never blocks on disk I/O or on a running write.
-func (n *Node) Health() []health.Journal {
+func (n *Node) Health() []health.Journal { return n.HealthOf(AllJournals) }
+
+// A Selection is the ID of the only journal that a caller is interested in, or AllJournals.
+type Selection string
+
+// AllJournals selects every journal.
+const AllJournals Selection = ""
+
+// Has reports whether the journal is selected.
+func (s Selection) Has(jid string) bool { return s == AllJournals || string(s) == jid }
+
+// JournalsOf is like Journals, for the selected journals.
+func (n *Node) JournalsOf(only Selection) []*Journal {
+	return slices.DeleteFunc(n.allJournals(only), func(j *Journal) bool { return journal.Opening(j.Snapshot()) })
+}
+
+// HealthOf is like Health, for the selected journals.
+func (n *Node) HealthOf(only Selection) []health.Journal {
 	byID := n.closedJournalsHealth()
 	for _, jid := range n.cfg.Named {
-		byID[jid] = health.Journal{}
+		if only.Has(jid) {
+			byID[jid] = health.Journal{}
+		}
 	}
 	found := make(map[string]problems)
 	for jid, err := range n.Failed() {
 		byID[jid] = health.Journal{}
 		found[jid] = problems{open: readFault(err, n.rootOf(jid))}
 	}
-	notOpen := n.foundIDs()
+	onDisk := n.foundIDs()
 	open := make(map[string]*Journal)
 	// Open journals are added last, because a journal listed above may have been opened in the meantime.
-	for _, j := range n.allJournals() {
+	for _, j := range n.allJournals(only) {
 		s := j.Snapshot()
 		open[j.ID()] = j
 		byID[j.ID()] = health.Journal{
@@ -55,11 +74,14 @@ func (n *Node) Health() []health.Journal {
 			vote:  j.VoteError(),
 			bad:   s.Bad,
 		}
-		notOpen = slices.DeleteFunc(notOpen, func(jid string) bool { return jid == j.ID() })
 	}
 	var list []health.Journal
 	for _, jid := range sortedKeys(byID) {
+		if !only.Has(jid) {
+			continue
+		}
 		h, p := byID[jid], found[jid]
+		isClosed := open[jid] == nil && slices.Contains(onDisk, jid)
 		h.JournalID = jid
 		h.Unused = n.isUnnamed(jid)
 		if h.Directory == "" {
@@ -71,9 +93,9 @@ func (n *Node) Health() []health.Journal {
 		case h.Writing:
 		case h.OpenError != "":
 			h.NotWriting = "the journal cannot be read: " + h.OpenError
-		case slices.Contains(notOpen, jid) && h.Unused:
+		case isClosed && h.Unused:
 			h.NotWriting = "the journal is not in the configuration, and no NameNode has requested it"
-		case slices.Contains(notOpen, jid):
+		case isClosed:
 			h.NotWriting = "the journal exists on disk but is not open yet"
 		case !h.Formatted:
 			h.NotWriting = "the journal is not formatted on this node"

@@ -3,6 +3,7 @@ package jnserver
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -113,6 +114,19 @@ func (n *Node) Beans(info NodeInfo) []jmx.Bean {
 		beans = append(beans, n.journalBean(info, j))
 	}
 	return beans
+}
+
+// Bean returns the bean with the given name, such as Journal-ns1, if it is one of Beans.
+func (n *Node) Bean(info NodeInfo, name string) (_ jmx.Bean, found bool) {
+	if name == "JournalNodeInfo" {
+		return n.infoBean(info, n.Journals()), true
+	}
+	if jid, isJournal := strings.CutPrefix(name, "Journal-"); isJournal && jid != "" {
+		if open := n.JournalsOf(Selection(jid)); len(open) == 1 {
+			return n.journalBean(info, open[0]), true
+		}
+	}
+	return jmx.Bean{}, false
 }
 
 // journalBean returns the bean Hadoop:service=JournalNode,name=Journal-<jid>, with its attributes in the same order as

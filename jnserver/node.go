@@ -120,7 +120,7 @@ func (n *Node) Close() error {
 	n.closed = true
 	n.mu.Unlock()
 	var errs []error
-	for _, j := range n.allJournals() {
+	for _, j := range n.allJournals(AllJournals) {
 		errs = append(errs, j.Close())
 	}
 	return errors.Join(errs...)
@@ -129,13 +129,19 @@ func (n *Node) Close() error {
 // Journals returns the open journals, sorted by ID. It omits a newly opened journal until its last txid is known or a
 // segment is being written.
 func (n *Node) Journals() []*Journal {
-	return slices.DeleteFunc(n.allJournals(), func(j *Journal) bool { return journal.Opening(j.Snapshot()) })
+	return n.JournalsOf(AllJournals)
 }
 
-// allJournals is like Journals, but includes newly opened journals whose last txid is not yet known.
-func (n *Node) allJournals() []*Journal {
+// allJournals is like JournalsOf, but includes newly opened journals whose last txid is not yet known.
+func (n *Node) allJournals(only Selection) []*Journal {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if only != AllJournals {
+		if j := n.journals[string(only)]; j != nil {
+			return []*Journal{j}
+		}
+		return nil
+	}
 	list := make([]*Journal, 0, len(n.journals))
 	for _, jid := range sortedKeys(n.journals) {
 		list = append(list, n.journals[jid])

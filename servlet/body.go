@@ -20,13 +20,14 @@ const chunkSize = 256 << 10
 // followed by 0xFF padding up to offset size. If the file is truncated during the transfer, the missing bytes are also
 // sent as 0xFF, because truncation only removes padding. Bytes appended during the transfer are not sent.
 type segmentBody struct {
-	handler  *handler
-	response http.ResponseWriter
-	ctx      context.Context
-	file     vfs.File
-	visible  int64 // at most size
-	size     int64
-	buffer   []byte // if nil, sendfile(2) is used where possible
+	handler   *handler
+	response  http.ResponseWriter
+	ctx       context.Context
+	file      vfs.File
+	visible   int64 // at most size
+	size      int64
+	bandwidth int64  // see Config.Bandwidth
+	buffer    []byte // if nil, sendfile(2) is used where possible
 
 	offset    int64 // offset of the next byte to send
 	truncated int64 // number of bytes truncated from the file during the transfer
@@ -39,7 +40,7 @@ func (b *segmentBody) send() error {
 		}
 	}
 	clock := b.handler.conf.Clock
-	limiter := newLimiter(b.handler.conf.Bandwidth, clock.Now())
+	limiter := newLimiter(b.bandwidth, clock.Now())
 	for b.offset < b.size {
 		n := min(b.size-b.offset, int64(limiter.Burst()))
 		if b.offset < b.visible {

@@ -181,6 +181,19 @@ func TestThrottle(t *testing.T) {
 	}
 }
 
+// TestThrottleInFailover: the default limit does not delay a NameNode that is becoming active, but a site's own limit holds.
+func TestThrottleInFailover(t *testing.T) {
+	for _, c := range []struct{ urgent, isDefault, waits bool }{{true, true, false}, {true, false, true}, {false, true, true}} {
+		j, _ := oneSegment(t, randomBytes(1000))
+		j.opened = func(r *storage.SegmentReader, _ *hookedFile) { r.Urgent = c.urgent }
+		clk := newClock()
+		get(t, serve(t, servlet.Config{Journals: j, Bandwidth: 100, UnlimitedIfUrgent: c.isDefault, Clock: clk})+segmentURL)
+		if (clk.total() > 0) != c.waits {
+			t.Errorf("%+v: %v", c, clk.total())
+		}
+	}
+}
+
 // TestNoThrottle: without a limit a download does not wait.
 func TestNoThrottle(t *testing.T) {
 	j, _ := oneSegment(t, randomBytes(3<<20))

@@ -39,7 +39,16 @@ type Client struct {
 
 // Health fetches /health. A degraded node responds with status 503, which is not treated as an error.
 func (c Client) Health(ctx context.Context) (node health.Node, status int, err error) {
-	status, err = c.getJSON(ctx, "/health", &node, func() bool { return node.Status != "" })
+	return c.getHealth(ctx, "/health")
+}
+
+// HealthOf is like Health, for a caller that needs only one journal. A node of 1.5 still reports all.
+func (c Client) HealthOf(ctx context.Context, jid string) (node health.Node, status int, err error) {
+	return c.getHealth(ctx, "/health?jid="+url.QueryEscape(jid))
+}
+
+func (c Client) getHealth(ctx context.Context, path string) (node health.Node, status int, err error) {
+	status, err = c.getJSON(ctx, path, &node, func() bool { return node.Status != "" })
 	return node, status, err
 }
 

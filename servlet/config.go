@@ -85,11 +85,13 @@ type Config struct {
 	// Beans returns the beans for /jmx, in response order. It is called once per request, must be safe for concurrent
 	// use, and must not wait for disk I/O or a NameNode's write.
 	Beans func() []jmx.Bean
+	// BeansFor, if not nil, is a shortcut for Beans. It returns beans that include all matches of the query, or nil if it cannot.
+	BeansFor func(query string) []jmx.Bean
 	// Conf returns the properties for /conf, in response order. If Conf is nil, /conf returns 404.
 	Conf func() []Property
 	// Health returns the state for /health and /readyz. It must not block on a hung disk. If Health is nil, the node is
-	// reported as healthy and ready.
-	Health func() health.Node
+	// reported as healthy and ready. If jid is not empty, the result omits all other journals.
+	Health func(jid string) health.Node
 	// InQuorum returns the state for /in-quorum. It must not block on a hung disk. If InQuorum is nil, the node is
 	// reported as not in the quorum, with the reason "not known".
 	InQuorum func() InQuorum
@@ -121,6 +123,8 @@ type Config struct {
 	// Bandwidth limits each /getJournal response, in bytes per second. Zero or less means no limit. It corresponds to
 	// dfs.image.transfer.bandwidthPerSec, whose release-dependent default the caller must apply.
 	Bandwidth int64
+	// UnlimitedIfUrgent lifts that limit while a NameNode is becoming active.
+	UnlimitedIfUrgent bool
 	// CopyToLocal sends segments to readers on this machine through a buffer instead of sendfile(2).
 	CopyToLocal bool
 	// Release selects the Hadoop release whose responses are imitated. The zero value is Hadoop34.
@@ -156,14 +160,14 @@ func (c Config) withDefaults() Config {
 		c.Beans = func() []jmx.Bean { return nil }
 	}
 	if c.Health == nil {
-		c.Health = func() health.Node { return health.Node{Ready: true} }
+		c.Health = func(string) health.Node { return health.Node{Ready: true} }
 	}
 	if c.InQuorum == nil {
 		c.InQuorum = func() InQuorum { return InQuorum{Reason: "not known"} }
 	}
 	if c.Page == nil {
 		health, inQuorum := c.Health, c.InQuorum
-		c.Page = func() Page { return Page{Health: health(), InQuorum: inQuorum()} }
+		c.Page = func() Page { return Page{Health: health(""), InQuorum: inQuorum()} }
 	}
 	if c.StallTimeout <= 0 {
 		c.StallTimeout = time.Minute

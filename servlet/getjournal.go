@@ -163,6 +163,9 @@ func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string
 	}
 	start := h.conf.Clock.Now()
 	b := segmentBody{handler: h, response: w, ctx: r.Context(), file: s.File, visible: s.Visible, size: s.Size, offset: offset}
+	if !s.Urgent || !h.conf.UnlimitedIfUrgent {
+		b.bandwidth = h.conf.Bandwidth
+	}
 	// TLS cannot use sendfile. For a client on this machine, a buffer is faster than sendfile: this process brings the
 	// data into the CPU cache while the client, on another processor, copies it out. With sendfile, the client would do
 	// both.

@@ -57,7 +57,7 @@ func TestHealth(t *testing.T) {
 			`{"status":"degraded","ready":false,"journals":[{"jid":"a","status":"degraded","formatted":false,` +
 				`"faults":[{"kind":"noAccess","text":"why"}],"openError":"no permission","writing":false,"writerError":""}]}`},
 	} {
-		base := serve(t, servlet.Config{Journals: &journals{}, Health: func() health.Node { return c.health }})
+		base := serve(t, servlet.Config{Journals: &journals{}, Health: func(string) health.Node { return c.health }})
 		got := get(t, base+"/health")
 		var have, want any
 		if err := json.Unmarshal(got.body, &have); err != nil {

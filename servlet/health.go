@@ -7,10 +7,10 @@ import (
 	"gojn/jnserver/health"
 )
 
-// serveHealth serves /health. The status is 200 if the node is healthy, and 503 otherwise. It responds promptly
+// serveHealth serves /health[?jid=..]. The status is 200 if the node is healthy, and 503 otherwise. It responds promptly
 // even while a disk is hung.
 func (h *handler) serveHealth(w http.ResponseWriter, r *http.Request) {
-	state := h.conf.Health()
+	state := h.conf.Health(r.URL.Query().Get("jid"))
 	state.Status = healthStatus(state.OK())
 	state.Faults = state.AllFaults()
 	state.Journals = append([]health.Journal{}, state.Journals...) // [] in JSON, not null
@@ -52,7 +52,7 @@ func (h *handler) serveLivez(w http.ResponseWriter, _ *http.Request) {
 // serveReadyz serves /readyz. The status is 200 if the node accepts RPCs, even if a journal is degraded, because the other
 // journals still work.
 func (h *handler) serveReadyz(w http.ResponseWriter, _ *http.Request) {
-	ready := h.conf.Health().Ready
+	ready := h.conf.Health("").Ready
 	text := "not ready\n"
 	if ready {
 		text = "ready\n"

@@ -21,7 +21,14 @@ func (h *handler) serveJMX(w http.ResponseWriter, r *http.Request) {
 		text, err = jmx.Get(h.conf.Beans(), spec, opts)
 	} else {
 		qry, ok := p["qry"]
-		text, err = jmx.Query(h.conf.Beans(), qry, ok, opts)
+		var beans []jmx.Bean
+		if h.conf.BeansFor != nil {
+			beans = h.conf.BeansFor(qry)
+		}
+		if beans == nil {
+			beans = h.conf.Beans()
+		}
+		text, err = jmx.Query(beans, qry, ok, opts)
 	}
 	if err != nil {
 		h.conf.Logger.Debug("jmx query refused", "from", r.RemoteAddr, "err", err)

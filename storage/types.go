@@ -60,6 +60,8 @@ type SegmentReader struct {
 	// Visible is the number of bytes to take from the file, at most Size. The remaining bytes are sent as 0xFF: the file has padding there,
 	// or a batch that is being written and is not durable yet.
 	Visible int64
+	// Urgent is set if a NameNode is becoming active, so that HDFS may be down until the segment has been sent.
+	Urgent bool
 }
 
 // ReserveState describes gojn.reserve, the file that holds space back for use on a full disk.

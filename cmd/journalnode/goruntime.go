@@ -16,9 +16,7 @@ import (
 // number of CPUs increases the tail latency of writes on a node with many journals.
 const minProcs = 2
 
-// ensureMinProcs raises GOMAXPROCS to at least minProcs, unless the environment sets it. It deliberately does not tune
-// the kernel's scheduling of the process as well, because a resource limit or seccomp filter might hang or kill a
-// process that tries.
+// ensureMinProcs raises GOMAXPROCS to at least minProcs, unless the environment sets it.
 func ensureMinProcs(lookupEnv func(string) (string, bool)) {
 	if _, set := lookupEnv("GOMAXPROCS"); !set && runtime.GOMAXPROCS(0) < minProcs {
 		runtime.GOMAXPROCS(minProcs)

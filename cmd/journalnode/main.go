@@ -26,6 +26,10 @@ func main() {
 		fmt.Fprintln(os.Stderr, "journalnode:", err)
 		os.Exit(exitStartFailed)
 	}
+	if normalizeArgs(newApp(io.Discard, io.Discard), args)[0] == "run" {
+		restartWithTimerSlack()
+	}
+	runtime.UnlockOSThread()
 	os.Exit(execute(args, os.Stdout, os.Stderr))
 }
 

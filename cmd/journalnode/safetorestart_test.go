@@ -31,7 +31,7 @@ func startProxiedNode(t *testing.T) *proxiedNode {
 	proxy.Transport, proxy.ErrorHandler = &http.Transport{DisableKeepAlives: true}, func(http.ResponseWriter, *http.Request, error) {}
 	go func() {
 		_ = http.Serve(listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == "/health" {
+			if r.URL.RequestURI() == "/health" {
 				n.healthRequests.Add(1)
 			}
 			if bean := r.FormValue("qry"); n.failJournalListing.Load() && strings.Contains(bean, "Journal-") && !strings.HasSuffix(bean, "-ns0") {

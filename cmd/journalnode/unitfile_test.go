@@ -113,7 +113,7 @@ func TestUnitFileRollsAfterStart(t *testing.T) {
 func TestUnitFileOnSystemd219(t *testing.T) {
 	known := strings.Fields(`Description Documentation Wants After Type NotifyAccess User SupplementaryGroups Environment EnvironmentFile
 		ExecStart ExecStartPost ExecReload SuccessExitStatus Restart RestartPreventExitStatus RestartSec TimeoutStopSec TimeoutStartSec LimitNOFILE
-		LimitNPROC OOMScoreAdjust TimerSlackNSec NoNewPrivileges CapabilityBoundingSet SystemCallFilter WantedBy`)
+		LimitNPROC OOMScoreAdjust NoNewPrivileges CapabilityBoundingSet SystemCallFilter WantedBy`)
 	since := map[string]int{ // the systemd version that introduced each setting, by line prefix
 		"PrivateDevices=yes": 209, "SystemCallArchitectures=native": 209, "SystemCallErrorNumber=E": 209, "RestrictAddressFamilies=AF_": 211,
 		"ProtectSystem=full": 214, "AssertPathIsSymbolicLink=": 218,

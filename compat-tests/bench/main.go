@@ -19,7 +19,6 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/slowdisk"
-	"gojn/internal/base/shell"
 )
 
 // javaFlags holds the JVM flags for the Java JournalNodes and the NameNodes. It sets a typical heap size; Hadoop's
@@ -101,9 +100,6 @@ func run(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
-	if o.binary, err = withTimerSlack(o.binary, disks[0]); err != nil {
-		return err
-	}
 	r, err := measure(ctx, o, disks, install)
 	if err != nil {
 		return err
@@ -118,13 +114,6 @@ func run(ctx context.Context, o options) (err error) {
 		return fmt.Errorf("slower or larger than Java's, or than the row allows, beyond the noise:\n%s", strings.Join(failed, "\n"))
 	}
 	return nil
-}
-
-// withTimerSlack returns a script in dir that runs gojn with the TimerSlackNSec of its systemd unit.
-func withTimerSlack(binary, dir string) (script string, err error) {
-	script = filepath.Join(dir, "as-in-unit")
-	text := "#!/bin/sh -e\necho 1000000 >/proc/self/timerslack_ns\nexec " + shell.Quote(binary) + ` "$@"` + "\n"
-	return script, os.WriteFile(script, []byte(text), 0o755)
 }
 
 // measure sets up the sides, runs the selected scenarios, and stops all processes that they started.
@@ -167,7 +156,7 @@ func measure(ctx context.Context, o options, disks []string, install *hadoop.Ins
 	}
 	b.baseline = &side{kind: baselineKind}
 	for _, s := range b.sides() {
-		if s.haCluster, err = newHACluster(dir, install, s.kind, o.binary); err != nil {
+		if s.haCluster, err = newHACluster(dir, install, s.kind, o.binary, nil); err != nil {
 			return r, err
 		}
 		defer s.haCluster.Close()

@@ -110,12 +110,12 @@ func (b *bench) takeTurns(ctx context.Context, clients, calls int) (map[hadoop.K
 }
 
 // newHACluster configures a separate cluster of two NameNodes and three JournalNodes, without starting it.
-func newHACluster(dir string, install *hadoop.Installation, kind hadoop.Kind, binary string) (*hadoop.Cluster, error) {
+func newHACluster(dir string, install *hadoop.Installation, kind hadoop.Kind, binary string, keys hadoop.Properties) (*hadoop.Cluster, error) {
 	site, err := hadoop.NewSite(filepath.Join(dir, "pair-"+string(kind)), install)
 	if err != nil {
 		return nil, err
 	}
-	pair, err := site.Cluster(hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{kind}, 3), Binary: binary})
+	pair, err := site.Cluster(hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{kind}, 3), Binary: binary, NameNodes: keys})
 	if err != nil {
 		site.Close()
 		return nil, err

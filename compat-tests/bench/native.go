@@ -28,12 +28,11 @@ const nativeWriters = 32
 func nativeScenarios(s scale) []scenario {
 	oneWriter := []workload{
 		{journals: 1, size: small, calls: max(s.calls/2, p99Calls)},
-		{journals: 1, size: 4 << 10, calls: max(s.calls/2, p99Calls)},
 		{journals: 1, size: 64 << 10, calls: max(s.calls/4, p99Calls)},
 		{journals: 1, size: 512 << 10, calls: max(s.calls/8, p99Calls)},
 	}
 	var list []scenario
-	for _, load := range slices.Concat(oneWriter, manyJournals(8, s.calls/4), manyJournals(nativeWriters, s.calls/10)) {
+	for _, load := range slices.Concat(oneWriter, manyJournals(8, s.calls/4), manyJournals(nativeWriters, s.calls/10)[:1]) {
 		list = append(list, scenario{
 			name: nativePrefix + bytesText(int64(load.size)) + ", " + load.writersText(), group: nativeClient, withBaseline: true,
 			concurrency: load.journals, rounds: s.rounds, warmupRounds: 2,

@@ -129,17 +129,19 @@ func TestFailures_Flushes(t *testing.T) {
 	}
 }
 
-// TestFailures_SlowDisk: the check allows gojn the time of its extra flushes in a roll, a takeover or a download, but none for a
-// restart. The report still lists Java as ahead.
+// TestFailures_SlowDisk: the check allows gojn a time in proportion to its extra flushes, and nothing where it has none. The report still
+// lists Java as ahead.
 func TestFailures_SlowDisk(t *testing.T) {
-	const roll, takeover, download, restart = 0, 1, 3, 4
+	const roll, cleanTakeover, restart = 0, 2, 4
 	for _, c := range []struct {
-		scenario int
-		ours     float64
-		fails    bool
-	}{{roll, 130, false}, {roll, 140, true}, {takeover, 140, false}, {takeover, 160, true},
-		{download, 170, false}, {download, 190, true}, {restart, 110, true}} {
+		scenario      int
+		ours, flushes float64 // Java needs 100 and 4
+		fails         bool
+	}{{roll, 150, 6, false}, {roll, 160, 6, true}, {cleanTakeover, 110, 3, true}, {restart, 110, 0, true}} {
 		r := singleValueRow("", p50, c.ours, 100)
+		if c.flushes > 0 {
+			r.series[flushes] = singleValueRow("", flushes, c.flushes, 4).series[flushes]
+		}
 		r.scenario = slowDiskScenarios(quick)[c.scenario]
 		if failed := failures(r); (failed != nil) != c.fails {
 			t.Errorf("%s at %g%% of Java's time: the check fails for %q", r.name, c.ours, failed)
@@ -157,8 +159,8 @@ func TestFailures_SlowDisk(t *testing.T) {
 // TestFailures_ManyJournals: with many journals, the check allows no result that is worse than Java's.
 func TestFailures_ManyJournals(t *testing.T) {
 	many := slices.DeleteFunc(scenarios(quick), func(s scenario) bool { return !strings.Contains(s.name, " journals ") })
-	if len(many) != 12 {
-		t.Errorf("%d scenarios, want three workloads for each client with 8 and 32 journals", len(many))
+	if len(many) != 6 {
+		t.Errorf("%d scenarios, want four for the native client and two for Hadoop's", len(many))
 	}
 	for _, s := range many {
 		for _, q := range []quantity{p50, p99, cpu, perCall} {

@@ -33,6 +33,9 @@ func (b *bench) run(ctx context.Context, list []scenario, progress io.Writer) ([
 				r.add(got)
 			}
 		}
+		if sc.cleanUp != nil {
+			sc.cleanUp()
+		}
 		rows = append(rows, r)
 		if _, err := fmt.Fprintf(progress, "%-45s %6.1f s  %s\n", sc.name, time.Since(began).Seconds(), r.brief()); err != nil {
 			return rows, err
@@ -82,7 +85,8 @@ func (r *row) add(got map[hadoop.Kind]values) {
 // brief returns a one-line summary of the row for the progress output.
 func (r *row) brief() string {
 	text := ""
-	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak, readP50, readP99, idleCPU, wakeUps, flushes} {
+	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak, readP50, readP99, idleCPU, wakeUps, flushes,
+		downtime, recovery, replay, reads} {
 		if s, ok := r.series[q]; ok {
 			c := s.toJava()
 			text += fmt.Sprintf("  %s %.1f/%.1f=%.2f (%.2f to %.2f)", q, c.Gojn, c.Other, c.Ratio, c.Low, c.High)

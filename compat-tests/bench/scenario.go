@@ -17,6 +17,7 @@ const (
 	nativeClient              // writes by the low-overhead Go client
 	secureClient              // the same client with Kerberos
 	nameNodes                 // mkdirs on NameNodes
+	failovers                 // a standby NameNode takes over an open segment
 	idleNodes                 // no calls at all
 	slowDisk                  // rolls, takeovers and restarts on a disk with slow flushes
 )
@@ -30,8 +31,7 @@ type scenario struct {
 	rounds       int
 	warmupRounds int // number of unrecorded warm-up rounds on each side
 	round        func(context.Context, *bench, *side) (values, error)
-	// allowedRatio holds, by quantity, the ratio to Java's result that the check tolerates. The default is 1.
-	allowedRatio map[quantity]float64
+	cleanUp      func() // if set, is called after the last round
 	// maxFlushes, if not 0, is the number of device flushes that the check allows gojn.
 	maxFlushes float64
 	// jointRound, if set, is called instead of round and measures all sides simultaneously.
@@ -40,28 +40,29 @@ type scenario struct {
 
 // A scale holds the counts, sizes and durations for a run.
 type scale struct {
-	rounds         int // rounds for scenarios that use running nodes
-	processRounds  int // rounds for slow scenarios, such as those that start a process or are paced
-	nameNodeRounds int
-	calls          int // calls per round for the fastest RPCs
-	warmupOps      int // unrecorded NameNode operations needed to warm up the JVMs
-	segmentBytes   int64
-	manifests      []int // numbers of segments
-	journals       []int // numbers of journals written concurrently
-	settle         time.Duration
-	paced          time.Duration // length of a round in a paced scenario
-	idleSettle     time.Duration // delay between the last call and the measurement of idle nodes
-	idle           time.Duration // how long idle nodes are measured
+	rounds           int // rounds for scenarios that use running nodes
+	processRounds    int // rounds for slow scenarios, such as those that start a process or are paced
+	nameNodeRounds   int
+	calls            int // calls per round for the fastest RPCs
+	warmupOps        int // unrecorded NameNode operations needed to warm up the JVMs
+	segmentBytes     int64
+	openSegmentBytes int64 // the size of the large segment in a failover
+	manifests        []int // numbers of segments
+	journals         []int // numbers of journals written concurrently
+	settle           time.Duration
+	paced            time.Duration // length of a round in a paced scenario
+	idleSettle       time.Duration // delay between the last call and the measurement of idle nodes
+	idle             time.Duration // how long idle nodes are measured
 }
 
 var (
 	full = scale{
-		rounds: 8, processRounds: 6, nameNodeRounds: 20, calls: 2000, warmupOps: 75_000, segmentBytes: 256 << 20,
-		manifests: []int{1000, 50_000}, journals: []int{8, 32}, settle: 8 * time.Second, paced: 3 * time.Second,
+		rounds: 8, processRounds: 6, nameNodeRounds: 20, calls: 2000, warmupOps: 75_000, segmentBytes: 256 << 20, openSegmentBytes: 200 << 20,
+		manifests: []int{50_000}, journals: []int{8, 32}, settle: 8 * time.Second, paced: 3 * time.Second,
 		idleSettle: 30 * time.Second, idle: time.Minute,
 	}
 	quick = scale{
-		rounds: 1, processRounds: 1, nameNodeRounds: 2, calls: 200, warmupOps: 500, segmentBytes: 8 << 20,
+		rounds: 1, processRounds: 1, nameNodeRounds: 2, calls: 200, warmupOps: 500, segmentBytes: 8 << 20, openSegmentBytes: 8 << 20,
 		manifests: []int{1000}, journals: []int{8, 32}, settle: time.Second,
 		idleSettle: 5 * time.Second, idle: 10 * time.Second,
 	}
@@ -97,9 +98,8 @@ func scenarios(s scale) []scenario {
 		},
 	})
 	for _, n := range s.journals {
-		for _, load := range manyJournals(n, s.calls*2/n) {
-			list = append(list, writing(load.writersText()+", 150 B", load, journalNames(n)...))
-		}
+		load := workload{journals: n, size: small, calls: s.calls * 2 / n}
+		list = append(list, writing(load.writersText()+", 150 B", load, journalNames(n)...))
 	}
 	list = append(list, running("/getJournal "+bytesText(s.segmentBytes),
 		func(ctx context.Context, b *bench, on *side) (timing, error) {
@@ -112,7 +112,7 @@ func scenarios(s scale) []scenario {
 			}))
 	}
 	return slices.Concat(list, []scenario{recoveryScenario(s), startupScenario(s), memoryScenario(s), idleScenario(s)},
-		nameNodeScenarios(s), slowDiskScenarios(s))
+		failoverScenarios(s), nameNodeScenarios(s), slowDiskScenarios(s))
 }
 
 // timeJournalCalls returns a round function that does what writeBatches does, but through Hadoop's client. It also

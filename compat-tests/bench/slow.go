@@ -24,16 +24,15 @@ const (
 
 // slowDiskScenarios returns the scenarios that run one node on a disk whose flush latency dominates.
 func slowDiskScenarios(s scale) []scenario {
-	// Unlike the Java JournalNode, gojn makes file names and epochs durable, so it is allowed the time of its extra flushes.
-	counted := func(name string, maxFlushes, ratio float64, open opener) scenario {
+	counted := func(name string, maxFlushes float64, open opener) scenario {
 		return scenario{name: slowPrefix + name, group: slowDisk, concurrency: 1, rounds: s.processRounds,
-			maxFlushes: maxFlushes, allowedRatio: map[quantity]float64{p50: ratio}, round: slowDiskRound(open)}
+			maxFlushes: maxFlushes, round: slowDiskRound(open)}
 	}
 	return []scenario{
-		counted("a roll", 6, 1.3, openRolls),
-		counted("a takeover from a killed NameNode", 13, 1.5, openTakeovers),
-		counted("a takeover after a clean shutdown", 10, 1.1, openCleanTakeovers),
-		counted("a takeover with a download", 19, 1.8, openDownloads),
+		counted("a roll", 6, openRolls),
+		counted("a takeover from a killed NameNode", 13, openTakeovers),
+		counted("a takeover after a clean shutdown", 10, openCleanTakeovers),
+		counted("a takeover with a download", 19, openDownloads),
 		{
 			name:  slowPrefix + "restart with " + bytesText(s.segmentBytes) + " open to first batch",
 			group: slowDisk, concurrency: 1, rounds: s.processRounds, round: restartToFirstBatch,

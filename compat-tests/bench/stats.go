@@ -20,6 +20,11 @@ const (
 	peak     quantity = "peak"     // MiB of VmHWM
 	flushes  quantity = "flushes"  // the device flushes that a call waits for
 
+	downtime quantity = "downtime" // milliseconds from the end of one active NameNode to the first edit of the next
+	recovery quantity = "recovery" // the milliseconds of that in which the NameNode waits for the nodes to recover the segment
+	replay   quantity = "replay"   // the milliseconds of that in which the NameNode downloads and applies edits
+	reads    quantity = "reads"    // how often a node reads the open segment in that time, on average
+
 	lagP50  quantity = "lag p50" // microseconds from a batch's acknowledgement until a standby has it
 	lagP99  quantity = "lag p99"
 	readP50 quantity = "read p50" // microseconds from the sending of a batch until a standby has it

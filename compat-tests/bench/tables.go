@@ -91,6 +91,22 @@ func (r report) nameNodeRatios() table {
 	return t
 }
 
+func (r report) failovers() table {
+	t := table{
+		title: "How long HDFS is down in a failover",
+		text: "Times in ms, gojn / Java. The recovery is the nodes' share. In the replay the NameNode downloads and applies the edits that it " +
+			"lacks. The last column shows how often a node reads the segment, to verify it or to send it.",
+		heads: []string{"", "in all", "times as fast", "recovery", "replay", "reads"},
+	}
+	for _, row := range r.rows {
+		if s := row.series; row.group == failovers {
+			t.add(row.label(), s[downtime].cell(), fmt.Sprintf("%.1f", 1/s[downtime].toJava().Ratio), s[recovery].cell(), s[replay].cell(),
+				s[reads].cell())
+		}
+	}
+	return t
+}
+
 func (r report) slow() table {
 	t := table{title: "On a slow disk", text: "Times of one node in µs, gojn / Java.", heads: []string{"", "median", "flushes"}}
 	for _, row := range r.rows {

@@ -40,10 +40,11 @@ var comparedQuantities = []struct {
 }{
 	{p50, "median"}, {p99, "p99"}, {perCall, "rate"}, {cpu, "CPU"}, {start, "time"}, {resident, "memory"}, {settled, "memory later"},
 	{peak, "most memory"}, {readP50, "standby's median"}, {readP99, "standby's p99"}, {idleCPU, "CPU"}, {wakeUps, "wake-ups"},
+	{downtime, "time"},
 }
 
-// failures describes the rows that fail -check. Idle nodes are exempt, because gojn monitors its disk and its peers
-// while the Java JournalNode does nothing. The report still shows where Java is ahead.
+// failures describes the rows that fail -check: those in which Java is ahead, or gojn needs more flushes than it is allowed. The
+// row of idle nodes times no call and is exempt, because gojn monitors its disk and its peers while the Java JournalNode does nothing.
 func failures(rows ...row) (failed []string) {
 	var checked []row
 	for _, r := range rows {
@@ -51,28 +52,27 @@ func failures(rows ...row) (failed []string) {
 			failed = append(failed, fmt.Sprintf("%s: %g flushes, of which %g are allowed", r.name, median(s.Gojn), r.maxFlushes))
 		}
 		if r.group != idleNodes {
-			checked = append(checked, r.withAllowances())
+			checked = append(checked, r.forEqualFlushes())
 		}
 	}
 	return append(failed, rowsWithVerdict(checked, behind, true)...)
 }
 
-// withAllowances returns a copy of the row with Java's values multiplied by the ratios that the scenario tolerates.
-func (r row) withAllowances() row {
-	scaled := row{scenario: r.scenario, series: maps.Clone(r.series)}
-	for _, q := range comparedQuantities {
-		s, measured := r.series[q.of]
-		factor, allowed := r.allowedRatio[q.of]
-		if !measured || !allowed {
-			continue
-		}
-		scaled.name += fmt.Sprintf(", beside %g times Java's %s", factor, q.name)
-		s.Java = slices.Clone(s.Java)
-		for i := range s.Java {
-			s.Java[i] *= factor
-		}
-		scaled.series[q.of] = s
+// forEqualFlushes returns the row with Java's times scaled to gojn's number of flushes, if that is higher. Unlike the Java JournalNode,
+// gojn makes file names and epochs durable.
+func (r row) forEqualFlushes() row {
+	counts, counted := r.series[flushes]
+	times, timed := r.series[p50]
+	if !counted || !timed || median(counts.Gojn) <= median(counts.Java) {
+		return r
 	}
+	times.Java = slices.Clone(times.Java)
+	for i := range times.Java {
+		times.Java[i] *= median(counts.Gojn) / median(counts.Java)
+	}
+	scaled := row{scenario: r.scenario, series: maps.Clone(r.series)}
+	scaled.name += ", for each flush"
+	scaled.series[p50] = times
 	return scaled
 }
 

@@ -348,7 +348,7 @@ func (c *Cluster) checkSafeToQuery(ctx context.Context, peer peers.Peer, named p
 	if open, err := client.Bean(ctx, "Journal-"+jid, &journalBean{}); open || err != nil {
 		return err
 	}
-	if _, _, err := healthOf(ctx, client); err == nil { // gojn finds a journal in any of its directories
+	if _, _, err := client.HealthOf(ctx, jid); err == nil { // gojn finds a journal in any of its directories
 		return nil
 	}
 	return errors.New("this Java JournalNode has not opened the journal since startup, " +

@@ -22,7 +22,6 @@
 //	querynode.go     the RPC and HTTP queries for that state
 //	quorum.go        polls of all nodes of a journal
 //	snapshot.go      the input for diagnosing a journal
-//	sharedhealth.go  a cache of /health responses
 //	counters.go      a cheap test for new edits
 //	namespace.go     namespace IDs and cluster IDs
 //	version.go       the contents of VERSION files

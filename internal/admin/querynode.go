@@ -170,7 +170,7 @@ func (c *Cluster) queryHTTP(ctx context.Context, n *Node, jid string) error {
 		n.Namespace.ClusterID = info.ClusterIDs[0]
 	}
 	if n.Kind != Java {
-		reported, status, err := healthOf(ctx, client)
+		reported, status, err := client.HealthOf(ctx, jid)
 		switch {
 		case err == nil:
 			err = n.applyHealth(ctx, client, reported, jid)

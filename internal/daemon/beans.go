@@ -3,6 +3,7 @@ package daemon
 import (
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"gojn/internal/base/jmx"
@@ -28,6 +29,22 @@ func (d *Daemon) beansWithRPC(process *jmx.Process, conf hadoopconf.HTTPServer, 
 		published = d.http.Published()
 	}
 	return append(beans, jmx.MetricsSystem(process.Name, process.Hostname, beans, published)...)
+}
+
+// beansFor returns some beans that include the only match of the query, or nil if all beans must be searched. The commands send these
+// queries once for each journal, so their cost must not grow with the number of journals.
+func (d *Daemon) beansFor(query string) []jmx.Bean {
+	name, _ := strings.CutPrefix(query, "Hadoop:service=JournalNode,name=")
+	if strings.ContainsAny(name, "*?,:") {
+		return nil
+	}
+	if bean, found := d.node.Bean(d.info, name); found {
+		return []jmx.Bean{bean}
+	}
+	if strings.HasPrefix(name, "RpcActivityForPort") {
+		return d.rpcBeans()
+	}
+	return nil
 }
 
 // webPort returns the HTTP or HTTPS port that the node advertises to its clients.

@@ -218,6 +218,7 @@ func (d *Daemon) initServers(
 	if s.Monitoring.UsePropertiesFiles {
 		d.means.SkipPrefix = "Rpc" // monitor.RPCMetrics already keeps separate RPC averages for each sink
 		handlerConf.Beans = d.means.Reader(handlerConf.Beans)
+		handlerConf.BeansFor = nil // It would bypass the reader.
 	}
 	d.http = newHTTPServer(s, handlerConf, log)
 	d.rpcMetrics = newRPCMetrics(s, d.node, d.info.HostName, d.startTime)

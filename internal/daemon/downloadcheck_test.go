@@ -44,12 +44,12 @@ func TestHealthReportsFailingPeerDownloads(t *testing.T) {
 		t.Errorf("from a node without HTTP: %q", reason)
 	}
 	n.log.Await(t, nil, 1, "segments cannot be downloaded from another node", closed.addr())
-	if _, page := nodetest.Get(t, n.webURL+"/metrics"); !strings.Contains(page, "gojn_downloads_failing 1") || len(n.reporter.Health().Problems()) != 1 {
-		t.Errorf("the node is not degraded: %q", n.reporter.Health().Problems())
+	if _, page := nodetest.Get(t, n.webURL+"/metrics"); !strings.Contains(page, "gojn_downloads_failing 1") || len(n.reporter.Health("").Problems()) != 1 {
+		t.Errorf("the node is not degraded: %q", n.reporter.Health("").Problems())
 	}
 	closed.shutdown()
-	if !n.peerWatch.TryDownloads(t.Context()) || len(n.reporter.Health().Problems()) != 0 {
-		t.Errorf("a node that is down makes this one degraded: %q", n.reporter.Health().Problems())
+	if !n.peerWatch.TryDownloads(t.Context()) || len(n.reporter.Health("").Problems()) != 0 {
+		t.Errorf("a node that is down makes this one degraded: %q", n.reporter.Health("").Problems())
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-func (n *node) journalHealth() health.Journal { return n.reporter.Health().Journals[0] }
+func (n *node) journalHealth() health.Journal { return n.reporter.Health("").Journals[0] }
 
 // writeSegments formats ns1, writes the finalized segments 1-10, 11-20, and 21-30, and writes txid 31 to an in-progress
 // segment.

@@ -11,6 +11,8 @@ import (
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
+	"gojn/jnserver"
+	"gojn/jnserver/health"
 	"gojn/servlet"
 )
 
@@ -109,27 +111,29 @@ func (d *Daemon) handlerConfig(
 		headers.Set(h.Name, h.Value)
 	}
 	return servlet.Config{
-		Journals:     segmentSource{d.node},
-		Beans:        func() []jmx.Bean { return d.beans(process, s.HTTP) },
-		Prometheus:   s.HTTP.Prometheus,
-		Metrics:      d.nodeMetrics.Handler(),
-		Page:         func() servlet.Page { return d.reporter.Page(s.Security.AdminsOnly) },
-		Visit:        d.pageViewHook(s.Security.AdminsOnly),
-		Conf:         func() []servlet.Property { return confProperties(conf) },
-		Health:       d.reporter.Health,
-		InQuorum:     d.reporter.InQuorum,
-		Segments:     segmentSource{d.node}.list,
-		Bandwidth:    s.ImageTransferBandwidth,
-		Release:      s.Release,
-		FrameOptions: s.HTTP.FrameOptions,
-		Headers:      headers,
-		FilterNaN:    s.HTTP.JMXNaNFilter,
-		CopyToLocal:  true,
-		StallTimeout: httpStallTimeout(s),
-		Logger:       logging.Named(log, logging.HTTPServer),
-		LogLevels:    logging.FromLogger(log),
-		LogDir:       s.Log.ServedDir,
-		LogAliases:   s.Log.FollowSymlinks,
+		Journals:          segmentSource{d.node},
+		Beans:             func() []jmx.Bean { return d.beans(process, s.HTTP) },
+		BeansFor:          d.beansFor,
+		Prometheus:        s.HTTP.Prometheus,
+		Metrics:           d.nodeMetrics.Handler(),
+		Page:              func() servlet.Page { return d.reporter.Page(s.Security.AdminsOnly) },
+		Visit:             d.pageViewHook(s.Security.AdminsOnly),
+		Conf:              func() []servlet.Property { return confProperties(conf) },
+		Health:            func(jid string) health.Node { return d.reporter.Health(jnserver.Selection(jid)) },
+		InQuorum:          d.reporter.InQuorum,
+		Segments:          segmentSource{d.node}.list,
+		Bandwidth:         s.ImageTransferBandwidth,
+		UnlimitedIfUrgent: s.ImageTransferBandwidth == hadoopconf.DefaultImageTransferBandwidth,
+		Release:           s.Release,
+		FrameOptions:      s.HTTP.FrameOptions,
+		Headers:           headers,
+		FilterNaN:         s.HTTP.JMXNaNFilter,
+		CopyToLocal:       true,
+		StallTimeout:      httpStallTimeout(s),
+		Logger:            logging.Named(log, logging.HTTPServer),
+		LogLevels:         logging.FromLogger(log),
+		LogDir:            s.Log.ServedDir,
+		LogAliases:        s.Log.FollowSymlinks,
 	}
 }
 

@@ -116,6 +116,6 @@ func TestManuallyFormattedNodesCanVote(t *testing.T) {
 	}
 	q.clients[2].NewEpoch()
 	for _, n := range q.nodes[:2] {
-		nodetest.Poll(t, "the vote", func() bool { return n.reporter.Health().OK() })
+		nodetest.Poll(t, "the vote", func() bool { return n.reporter.Health("").OK() })
 	}
 }

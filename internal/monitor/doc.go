@@ -3,7 +3,7 @@
 //
 // A [SelfWatch] runs the background checks that find a problem before it causes a NameNode's call to fail:
 //
-//	selfwatch_inspect.go       probes the disks and each journal's newest files every second
+//	selfwatch_inspect.go       probes the disks and the journals' newest files
 //	selfwatch_closed.go        scans the directories of journals that are not open
 //	selfwatch_disks.go         measures free space
 //	selfwatch_diskspace.go     decides when a disk is nearly full

@@ -8,6 +8,7 @@ import (
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/fault"
+	"gojn/jnserver"
 	"gojn/jnserver/extension/inspect"
 	"gojn/jnserver/health"
 	"gojn/jnserver/syncer"
@@ -16,10 +17,15 @@ import (
 
 // Health returns the response for /health. It first inspects the disks, and falls back on earlier results for a disk
 // that does not respond promptly.
-func (r *Reporter) Health() health.Node { return r.health(r.SelfWatch.ClosedJournals()) }
+func (r *Reporter) Health(only jnserver.Selection) health.Node {
+	if only != jnserver.AllJournals && len(r.Node.JournalsOf(only)) > 0 {
+		return r.health(only, nil)
+	}
+	return r.health(only, r.SelfWatch.ClosedJournals())
+}
 
-func (r *Reporter) health(closed map[string]inspect.ClosedJournal) health.Node {
-	r.SelfWatch.Inspect()
+func (r *Reporter) health(only jnserver.Selection, closed map[string]inspect.ClosedJournal) health.Node {
+	r.SelfWatch.Inspect(only)
 	h := health.Node{
 		Ready:      !r.Stopping(),
 		Release:    r.Release.String(),
@@ -27,7 +33,7 @@ func (r *Reporter) health(closed map[string]inspect.ClosedJournal) health.Node {
 		Downloads:  r.Peers.Downloads(),
 		LoginError: errorText(r.Access.Login().Problem),
 	}
-	for _, j := range r.Peers.Health() {
+	for _, j := range r.Peers.HealthOf(only) {
 		c, isClosed := closed[j.JournalID]
 		if isClosed {
 			addClosedJournalScan(&j, c)
@@ -36,7 +42,7 @@ func (r *Reporter) health(closed map[string]inspect.ClosedJournal) health.Node {
 		addFormatCopies(&j, c.Kept)
 		h.Journals = append(h.Journals, j)
 	}
-	for _, j := range r.Node.Journals() {
+	for _, j := range r.Node.JournalsOf(only) {
 		if i := journalIndex(h, j.ID()); i >= 0 {
 			s := j.Snapshot()
 			h.Journals[i].Locked = s.State != storage.NonExistent
@@ -48,7 +54,9 @@ func (r *Reporter) health(closed map[string]inspect.ClosedJournal) health.Node {
 		}
 	}
 	for _, name := range r.Startup.Overdue() {
-		markNotOpen(&h, name)
+		if isDirectory := path.IsAbs(name); isDirectory || only.Has(name) {
+			markNotOpen(&h, name)
+		}
 	}
 	for _, status := range r.Syncer.Status() {
 		if i := journalIndex(h, status.JournalID); i >= 0 {

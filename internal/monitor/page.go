@@ -20,7 +20,7 @@ func (r *Reporter) Page(adminsOnly bool) servlet.Page {
 		Address:      withHostName(r.Info.HostAndPort),
 		Version:      r.Info.Version,
 		Started:      r.StartTime,
-		Health:       r.Health(),
+		Health:       r.Health(jnserver.AllJournals),
 		InQuorum:     r.InQuorum(),
 		DiskFullSoon: slices.ContainsFunc(r.SelfWatch.Disks(), func(m DiskState) bool { return m.FullSoon }),
 	}

@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 
+	"gojn/jnserver"
 	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
@@ -12,7 +13,7 @@ import (
 // Metrics returns the node's current state for /metrics. It does not block on a hung disk.
 func (r *Reporter) Metrics() Scrape {
 	closed := r.SelfWatch.ClosedJournals()
-	node := r.health(closed)
+	node := r.health(jnserver.AllJournals, closed)
 	inQuorum := r.InQuorum()
 	login := r.Access.Login()
 	s := Scrape{

@@ -32,7 +32,7 @@ type SelfWatch struct {
 	closed closedJournalWatch
 
 	inspecting     singleflight.Group
-	lastInspection time.Time // when the last inspection ended; accessed only within inspecting.Do
+	lastInspection sync.Map // maps a jnserver.Selection to the time at which its last inspection ended
 }
 
 // NewSelfWatch returns a new Watch. Call Run to start the checks.

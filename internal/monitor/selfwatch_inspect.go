@@ -6,12 +6,15 @@ import (
 	"time"
 
 	"gojn/internal/base/taskrunner"
+	"gojn/jnserver"
 	"gojn/jnserver/health"
 )
 
 const (
-	// inspectInterval is how often each journal's disk and files are inspected.
+	// inspectInterval is how often the disks and some journals are inspected.
 	inspectInterval = time.Second
+	// While no inspection hangs or finds a fault, the journals take turns: each interval has a fifth of them, and at least four.
+	inspectTurns, minInspected = 5, 4
 	// inspectWait is how long /health waits for an inspection, measured from the inspection's start. After that,
 	// /health reports the previous results.
 	inspectWait = 200 * time.Millisecond
@@ -20,29 +23,36 @@ const (
 	minInspectInterval = 10 * time.Millisecond
 )
 
-// Inspect checks the disks and files of all open journals, and waits up to inspectWait for the results. Concurrent
+// Inspect checks the disks and the files of the selected open journals, and waits up to inspectWait for the results. Concurrent
 // callers share one inspection.
-func (w *SelfWatch) Inspect() {
-	_, _, _ = w.inspecting.Do("", func() (any, error) {
-		time.Sleep(minInspectInterval - time.Since(w.lastInspection))
-		w.inspectNow()
-		w.lastInspection = time.Now()
+func (w *SelfWatch) Inspect(only jnserver.Selection) {
+	if len(w.cfg.Node.JournalsOf(only)) == 0 {
+		only = jnserver.AllJournals // Clients can send arbitrary IDs, which must not be remembered.
+	}
+	_, _, _ = w.inspecting.Do(string(only), func() (any, error) {
+		if last, found := w.lastInspection.Load(only); found {
+			time.Sleep(minInspectInterval - time.Since(last.(time.Time)))
+		}
+		w.inspectNow(w.cfg.Node.JournalsOf(only))
+		w.lastInspection.Store(only, time.Now())
 		return nil, nil
 	})
 }
 
-func (w *SelfWatch) inspectNow() {
+// inspectNow reports whether all inspections have ended in time.
+func (w *SelfWatch) inspectNow(journals []*jnserver.Journal) (ended bool) {
 	var tasks []func()
 	add := func(task func()) { tasks = append(tasks, task) }
 	for _, dir := range w.cfg.EditsDirs {
 		w.disks.startMeasurement(dir, add)
 	}
 	deadlines := map[<-chan struct{}]time.Time{}
-	for _, j := range w.cfg.Node.Journals() {
+	for _, j := range journals {
 		done, began := w.cfg.Node.Inspect(j, add)
 		deadlines[done] = began.Add(inspectWait)
 	}
 	taskrunner.Run(tasks, func(f func()) { go f() }) // The tasks may hang, so shutdown does not wait for them.
+	ended = true
 	for done, limit := range deadlines {
 		select {
 		case <-done: // Avoid starting a timer, which would wake a thread.
@@ -52,8 +62,10 @@ func (w *SelfWatch) inspectNow() {
 		select {
 		case <-done:
 		case <-time.After(time.Until(limit)):
+			ended = false
 		}
 	}
+	return ended
 }
 
 // inspectLoop inspects the journals periodically until ctx is canceled, and logs faults as they appear and clear. A
@@ -61,22 +73,38 @@ func (w *SelfWatch) inspectNow() {
 func (w *SelfWatch) inspectLoop(ctx context.Context) {
 	logged := map[string]health.Journal{}
 	opened := w.cfg.Opened
-	for tick := time.Tick(inspectInterval); ; {
+	healthy := false
+	for tick, turn := time.Tick(inspectInterval), 0; ; turn++ {
 		select {
 		case <-tick:
 		case <-opened:
 			opened = nil
+			healthy = false
 		case <-ctx.Done():
 			return
 		}
-		w.Inspect()
+		journals := w.cfg.Node.Journals()
+		if healthy {
+			journals = journalsOfTurn(journals, turn)
+		}
+		healthy = w.inspectNow(journals)
 		for _, h := range w.cfg.Node.Health() {
+			healthy = healthy && (h.Unused || len(h.Faults) == 0)
 			if ctx.Err() == nil {
 				logHealthChanges(w.cfg.Logger, logged[h.JournalID], h)
 				logged[h.JournalID] = h
 			}
 		}
 	}
+}
+
+func journalsOfTurn[T any](all []T, turn int) []T {
+	if len(all) <= minInspected {
+		return all
+	}
+	size := max(minInspected, (len(all)+inspectTurns-1)/inspectTurns)
+	first := turn % ((len(all) + size - 1) / size) * size
+	return all[first:min(first+size, len(all))]
 }
 
 func logHealthChanges(log *slog.Logger, was, now health.Journal) {

@@ -76,10 +76,14 @@ func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.S
 		return nil, javaerr.New(javaerr.IOException, "log segment %s cannot be trusted here: %s", match.Name, reason)
 	}
 	r, err := j.dir.OpenSegment(match)
-	if err == nil && !match.InProgress {
+	if err != nil {
+		return nil, err
+	}
+	if !match.InProgress {
 		j.add.Served(first)
 	}
-	return r, err
+	r.Urgent = s.Promised > s.Writer
+	return r, nil
 }
 
 // segmentAt returns the segment that begins at first. It prefers a finalized segment to one in progress.

@@ -134,6 +134,7 @@ func ScanSegment(r io.ReaderAt, size int64) (Scan, error) {
 		return scanTail(w, s, HeaderLen)
 	}
 	for {
+		s.addBuffered(w)
 		f, bad, err := frameAt(w, s.EndOffset)
 		if err != nil {
 			return Scan{}, err
@@ -145,6 +146,24 @@ func ScanSegment(r io.ReaderAt, size int64) (Scan, error) {
 			s.BadOffset, s.Reason = s.EndOffset, bad.Error()
 			return scanTail(w, s, s.EndOffset+1)
 		}
+	}
+}
+
+// addBuffered extends the valid prefix with the frames in the window's buffer, as long as they are valid and their txids consecutive. This
+// loop decides how long a failover waits for a long segment.
+func (s *Scan) addBuffered(w *window) {
+	if s.Txns == 0 || s.EndOffset < w.off || s.EndOffset > w.off+int64(w.buffered) {
+		return
+	}
+	for b := w.buf[s.EndOffset-w.off : w.buffered]; ; {
+		f, err := ParseFrame(b)
+		if err != nil || f.TxID != s.End+1 || f.TxID < s.End {
+			return
+		}
+		s.Txns++
+		s.End = f.TxID
+		s.EndOffset += int64(f.Length)
+		b = b[f.Length:]
 	}
 }
 

@@ -28,9 +28,8 @@ func Diagnose(ctx context.Context, c *admin.Cluster, j peers.Journal) (diagnose.
 
 // DiagnoseAll is like Diagnose for all journals. The faulty ones come first.
 func DiagnoseAll(ctx context.Context, c *admin.Cluster) ([]diagnose.Diagnosis, error) {
-	var health admin.SharedHealth
 	return diagnoseEach(c.Journals, func(j peers.Journal) (diagnose.Diagnosis, error) {
-		return diagnoseWith(ctx, c, j, health.ForFirstPoll(c.Poll))
+		return Diagnose(ctx, c, j)
 	})
 }
 

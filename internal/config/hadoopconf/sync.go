@@ -13,6 +13,10 @@ import (
 
 var cacheAndSyncKeys = &section{title: "Edits cache and JournalNode sync"}
 
+// DefaultImageTransferBandwidth is Hadoop's default of dfs.image.transfer.bandwidthPerSec. It is meant for fsimages, and would make a
+// failover wait a second for each 50 MiB of edits.
+const DefaultImageTransferBandwidth = 50 << 20
+
 var (
 	tailInProgress = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.ha.tail-edits.in-progress", Default: "false", File: HDFSDefault, In27: NotIn27,
@@ -31,9 +35,10 @@ var (
 	}, conffile.NewFormat(parseFraction, "set a number between 0 and 1"))
 
 	imageTransferBandwidth = newKey(cacheAndSyncKeys, Key{
-		Name: "dfs.image.transfer.bandwidthPerSec", Default: "52428800", File: HDFSDefault, Default27: "0",
+		Name: "dfs.image.transfer.bandwidthPerSec", Default: strconv.Itoa(DefaultImageTransferBandwidth), File: HDFSDefault, Default27: "0",
 		ByRelease: true, ReadLater: true,
-		Doc: "Bandwidth limit of each `/getJournal` response, in bytes per second. 0 or less: no limit.",
+		Doc: "Bandwidth limit of each `/getJournal` response, in bytes per second. 0 or less: no limit. " +
+			"The default value does not apply while a NameNode is becoming active.",
 	}, conffile.BytesPerSecond)
 	imageTransferTimeout = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.image.transfer.timeout", Default: "60000", File: HDFSDefault, ReadLater: true,

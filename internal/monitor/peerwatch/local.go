@@ -27,13 +27,15 @@ type localState struct {
 	lastTxID           storage.TxID // set only while writing, so that downloading a segment is not a state change
 }
 
-func (w *Watch) localJournals() []localJournal {
+func (w *Watch) localJournals() []localJournal { return w.localJournalsOf(jnserver.AllJournals) }
+
+func (w *Watch) localJournalsOf(only jnserver.Selection) []localJournal {
 	open := map[string]*jnserver.Journal{}
-	for _, j := range w.cfg.Node.Journals() {
+	for _, j := range w.cfg.Node.JournalsOf(only) {
 		open[j.ID()] = j
 	}
 	var list []localJournal
-	for _, h := range w.cfg.Node.Health() {
+	for _, h := range w.cfg.Node.HealthOf(only) {
 		l := localJournal{id: h.JournalID, health: h, journal: open[h.JournalID]}
 		// Take the snapshot before reading w.receivingEdits. A journal emits the event that updates w.receivingEdits
 		// before it publishes a snapshot with the new segment, so the value read below is at least as recent as the

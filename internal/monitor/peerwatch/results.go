@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gojn/internal/fault"
+	"gojn/jnserver"
 	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
 	"gojn/jnserver/quorum"
@@ -159,8 +160,11 @@ func (f *findings) inQuorum(l localJournal) (yes bool, _ fault.Kind, reason stri
 
 // Health returns the health of this node's journals, including faults detected by polling the peers. It omits journals
 // that the configuration names but that are hosted only on other nodes.
-func (w *Watch) Health() (list []health.Journal) {
-	for _, l := range w.localJournals() {
+func (w *Watch) Health() []health.Journal { return w.HealthOf(jnserver.AllJournals) }
+
+// HealthOf is like Health, for the selected journals.
+func (w *Watch) HealthOf(only jnserver.Selection) (list []health.Journal) {
+	for _, l := range w.localJournalsOf(only) {
 		h := l.health
 		j := w.cached(l.id)
 		if w.belongsElsewhere(l) && len(h.Faults) == 0 {
