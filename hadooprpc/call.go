@@ -203,7 +203,8 @@ func (k *call) runHandler() (result proto.Message, err error) {
 // reportPanic logs the recovered panic value p and returns the error to send to the client.
 func (k *call) reportPanic(p any) error {
 	k.conn.srv.logClient(k.conn.remote, slog.LevelError, "panic in a call",
-		"protocol", k.Protocol, "method", k.Method, "key", k.key, "panic", p, "stack", string(debug.Stack()))
+		"protocol", k.Protocol, "method", k.Method, "key", k.key, "panic", p, "stack", string(debug.Stack()),
+		"remedy", "report this line as a bug")
 	return &Error{Class: ClassRuntime, Message: fmt.Sprintf("internal error in %s: %v", k.Method, p), Code: CodeApplication}
 }
 
@@ -215,7 +216,7 @@ func (k *call) encode(result proto.Message, err error, queued, took time.Duratio
 	if err == nil {
 		if buf, err = r.encodeResult(result); err != nil {
 			k.conn.srv.logClient(k.conn.remote, slog.LevelError, "result cannot be encoded",
-				"protocol", k.Protocol, "method", k.Method, "error", err)
+				"protocol", k.Protocol, "method", k.Method, "error", err, "remedy", "report this line as a bug")
 		}
 	}
 	if err != nil {

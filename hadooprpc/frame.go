@@ -43,7 +43,8 @@ func (c *conn) awaitFrame(in *bufio.Reader, limit int) (int, error) {
 }
 
 func (c *conn) refuseLength(size, limit int) error {
-	c.srv.logClient(c.remote, slog.LevelWarn, "connection closed: frame length out of range", "length", size, "limit", limit)
+	c.srv.logClient(c.remote, slog.LevelWarn, "connection closed: frame length out of range", "length", size, "limit", limit,
+		"remedy", "if the client is a NameNode, raise ipc.maximum.data.length to its value")
 	return fmt.Errorf("%w: %d", errFrameLength, size)
 }
 

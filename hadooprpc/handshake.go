@@ -133,7 +133,7 @@ func (c *conn) readContext(payload []byte) *Error {
 		{"protocol", m.GetProtocol()},
 	} {
 		if len(field.name) > maxNameLen {
-			c.refuseName(field.what, field.name, fmt.Errorf("%d bytes long, at most %d", len(field.name), maxNameLen))
+			c.refuseName(field.what, field.name, fmt.Errorf("it is %d bytes long, and the limit is %d", len(field.name), maxNameLen))
 			return nil
 		}
 	}

@@ -70,7 +70,7 @@ func (s *Server) evictLongestIdle() bool {
 		return false
 	}
 	s.limitedLog.Log(slog.LevelWarn, "evict", "too many connections: silent ones are closed to make room for others",
-		"limit", s.cfg.MakeRoomAt)
+		"limit", s.cfg.MakeRoomAt, "remedy", "raise the open file limit (LimitNOFILE)")
 	return true
 }
 

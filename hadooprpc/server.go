@@ -114,7 +114,8 @@ func (s *Server) Serve(l net.Listener) error {
 		}
 		pause = min(max(2*pause, 5*time.Millisecond), time.Second)
 		address := l.Addr().String()
-		s.limitedLog.Log(slog.LevelWarn, "accept "+address, "a connection cannot be accepted", "address", address, "error", err)
+		s.limitedLog.Log(slog.LevelWarn, "accept "+address, "a connection cannot be accepted", "address", address, "error", err,
+			"remedy", "raise the open file limit (LimitNOFILE)")
 		select {
 		case <-time.After(pause):
 		case <-s.acceptCtx.Done():
@@ -146,7 +147,8 @@ func (s *Server) accept(nc net.Conn) {
 	if limit > 0 {
 		s.refused++
 		s.mu.Unlock()
-		s.logClient(c.remote, slog.LevelWarn, "connection refused: too many are open", "limit", limit)
+		s.logClient(c.remote, slog.LevelWarn, "connection refused: too many are open", "limit", limit,
+			"remedy", "find the client that opens them, or raise ipc.server.max.connections")
 		c.abort(errTooManyConns)
 		return
 	}

@@ -277,7 +277,7 @@ func matrixDifferences(release string) map[string]difference {
 		"Java keeps in memory what was purged and discarded; here txid 1 is known to be committed and gone"}
 	list["getJournaledEdits 500"] = difference{class + "NewerTxnIdException " +
 		"Highest txn ID available in the journal is 0, but requested txns starting at 500.", "the same"}
-	list["getJournaledEdits 5 max 0"] = difference{"FAIL java.io.IOException at least one transaction must be asked for",
+	list["getJournaledEdits 5 max 0"] = difference{"FAIL java.io.IOException the request must be for at least one transaction",
 		"an IndexOutOfBoundsException of Java's"}
 	return list
 }

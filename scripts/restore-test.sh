@@ -13,7 +13,7 @@ as_root() { # as_root <host> <commands> ends their output with the exit code.
 on m3 java_unit hadoop-hdfs-datanode conf datanode
 expect "a DataNode starts" "*exit 0" as_root m3 "systemctl daemon-reload && systemctl start hadoop-hdfs-datanode"
 await "a file is written" "*exit 0" as_root m1 "seq 99999 >file && hdfs dfs -put -f file /kept"
-expect "the backup service starts" "*exit 0" as_root m1 "$(block backup-service backup-targets) && sed -i 's/TARGET=/TARGET = /' /etc/default/gojn-backup"
+expect "the backup service starts" "*exit 0" as_root m1 "$(block backup-service backup) && sed -i 's/TARGET=/TARGET = /' /etc/default/gojn-backup"
 expect "a directory is created by mistake" "*exit 0" as_root m1 "hdfs dfs -mkdir /mistake"
 await "the backup has it" "*/mistake*exit 0" as_root m1 "journalnode edits dump --op mkdir /backup/hdfs"
 txid=$(as_root m1 "journalnode edits dump --op mkdir /backup/hdfs" | awk '/mistake/ { print $1 - 1 }')

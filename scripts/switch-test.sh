@@ -65,8 +65,8 @@ counts() {
 
 runbook() {
   local commands
-  commands=$(block "$1" operations)
-  inside bash -euxc "$(block variables operations)"$'\nNODE=127.0.0.1\n'"$commands" </dev/null
+  commands=$(block "$1" from-java)
+  inside bash -euxc "$(block shell from-java)"$'\nNODE=127.0.0.1\n'"$commands" </dev/null
 }
 
 restart_second() {
@@ -123,11 +123,12 @@ writer=$!
 await "it writes" true more_than 10
 before=$(service_files) java=$(pid) name_node=$(inside systemctl show -P MainPID nn)
 
-expect "there and back are seven commands" 7 grep -vc '^sha256sum' <(block deb && block replace operations && block back operations)
+expect "there and back are seven commands" 7 grep -vc '^sha256sum' <(block deb && for name in compare replace back; do block $name from-java; done)
 steps deb /mnt/dist
 expect "the package leaves Java's node alone" "active running $java" running_pid
 refuses_with_restricted_jmx
 refuses to-gojn
+runbook compare
 runbook replace
 expect "gojn runs" journalnode program
 await "its unit has rolled the edits" "*has rolled the edits for 127.0.0.1:8485*" log

@@ -233,7 +233,7 @@ has_slack() { expect "its timer slack" "1000000" inside cat "/proc/$(pid)/timers
 # backs_up checks that the service can write to the target of the manual's recipe. There is no NameNode, so it saves no fsimage.
 backs_up() {
   site_xml dfs.journalnode.edits.dir /data/1/journal/below dfs.namenode.shared.edits.dir qjournal://localhost:8485/ns1
-  inside bash -euc "$(block backup-service backup-targets | sed 's|/usr/share|/usr/local/share|')"
+  inside bash -euc "$(block backup-service backup | sed 's|/usr/share|/usr/local/share|')"
   await "the backup service runs" "active" inside systemctl is-active gojn-backup
   expect "and can write to its target" "" inside runuser -u hdfs -- touch /backup/hdfs/probe
   inside systemctl disable --now gojn-backup

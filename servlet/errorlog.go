@@ -34,9 +34,11 @@ func (e *errorLog) Write(message []byte) (int, error) {
 		from, rest, _ := strings.Cut(rest, ": ")
 		reason, stack, _ := strings.Cut(rest, "\n")
 		reason = truncateForLog(reason)
-		e.panics.Log(slog.LevelError, reason, "a request has panicked", "from", from, "error", reason, "stack", stack)
+		e.panics.Log(slog.LevelError, reason, "a request has panicked", "from", from, "error", reason, "stack", stack,
+			"remedy", "report this line as a bug")
 	} else if reason, ok := strings.CutPrefix(text, "http: Accept error: "); ok {
-		e.accepts.Log(slog.LevelWarn, "", "a connection cannot be accepted", "error", truncateForLog(reason))
+		e.accepts.Log(slog.LevelWarn, "", "a connection cannot be accepted", "error", truncateForLog(reason),
+			"remedy", "raise the open file limit (LimitNOFILE)")
 	}
 	return len(message), nil
 }
@@ -53,5 +55,6 @@ func (e *errorLog) logHandshakeError(text string) {
 	if err != nil {
 		host = from
 	}
-	e.handshakes.Log(slog.LevelWarn, host, "a TLS handshake failed", "from", from, "error", truncateForLog(reason))
+	e.handshakes.Log(slog.LevelWarn, host, "a TLS handshake failed", "from", from, "error", truncateForLog(reason),
+		"remedy", "check that the client trusts this node, and has any certificate that it needs")
 }

@@ -33,7 +33,8 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	onWait := func() {
-		h.logDownload(r, slog.LevelWarn, "waits", "a download waits: too many are in progress", "jid", truncateForLog(jid))
+		h.logDownload(r, slog.LevelWarn, "waits", "a download waits: too many are in progress", "jid", truncateForLog(jid),
+			"remedy", "look for a client that keeps repeating its requests")
 	}
 	if !h.downloads.acquire(r.Context(), jid, onWait) {
 		h.sendError(w, r, http.StatusServiceUnavailable, "too many downloads at once") // the client has stopped waiting
@@ -69,7 +70,7 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 		// A request with damagedOk comes from a node that is repairing a segment. If that node has an earlier cTime,
 		// this node may have missed a rollback, and would supply the repair with edits that were rolled back.
 		if p["damagedOk"] == "true" && hasEarlierCTime(s, local.CTime) {
-			message := fmt.Sprintf("This node has cTime %d, and the node that repairs a segment has an earlier one: "+
+			message := fmt.Sprintf("This node has cTime %d, but the node that is repairing a segment has an earlier one: "+
 				"an upgrade or a rollback has not reached all nodes", local.CTime)
 			h.logRefusal(r, "download refused: "+message, "jid", jid)
 			h.sendError(w, r, http.StatusForbidden, message)

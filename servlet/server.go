@@ -116,7 +116,7 @@ func (s *Server) Close() error {
 		s.closeErr = s.http.Close()
 		if !returned {
 			s.closeErr = errors.Join(s.closeErr,
-				fmt.Errorf("HTTP requests are still in progress %v after their connections were closed", s.closeTimeout))
+				fmt.Errorf("some HTTP requests have not ended within %v of closing their connections", s.closeTimeout))
 		}
 	})
 	return s.closeErr

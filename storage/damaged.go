@@ -87,7 +87,7 @@ func (d *Dir) Stands(found *Damage) bool {
 }
 
 // ErrNotTheSegment is wrapped by the error of CheckFinalized if a copy of a segment is incomplete or damaged, or has other txids.
-var ErrNotTheSegment = errors.New("what was received is not the segment")
+var ErrNotTheSegment = errors.New("the download is not the expected segment")
 
 // CheckFinalized scans a copy of the finalized segment s. Unless the copy has each transaction of s exactly once, the error wraps
 // ErrNotTheSegment. A read error is returned as it is.

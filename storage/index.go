@@ -186,7 +186,7 @@ func (d *Dir) openSegment(s Segment) (_ *SegmentReader, err error) {
 		// Check after opening the file: StartSegment hides a name from readers before it creates another file under that name.
 		visible := d.visible(s.Name)
 		if visible == 0 || hidden {
-			return nil, javaerr.New(javaerr.IOException, "log segment %s is not known to be on the disk since the start", s.Name)
+			return nil, javaerr.New(javaerr.IOException, "log segment %s has not been synced since the node started", s.Name)
 		}
 		r.Visible = min(r.Size, visible)
 	}

@@ -242,7 +242,7 @@ func TestOpenSegmentRefusals(t *testing.T) {
 		do     func(*spiedDir) error
 		words  string
 	}{
-		{"fstat", func(d *spiedDir) error { return errorOfPair(d.Scan(st.OpenSegment)) }, "not known to be on the disk"},
+		{"fstat", func(d *spiedDir) error { return errorOfPair(d.Scan(st.OpenSegment)) }, "has not been synced since"},
 		{"fstat", func(*spiedDir) error { return syscall.EIO }, syscall.EIO.Error()},
 		{"readdir", func(*spiedDir) error { return syscall.EIO }, "Invalid directory or I/O error"},
 		{"readdir", func(d *spiedDir) error { return d.SetAside(st.OpenSegment, storage.SuffixStale) }, fs.ErrNotExist.Error()},

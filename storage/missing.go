@@ -55,14 +55,14 @@ func (d *Dir) checkSameDir() error {
 		return err
 	}
 	if !inPlace {
-		return javaerr.New(javaerr.IOException, "%s of %s was removed or replaced: its segments are not looked at", lockName, d.root)
+		return javaerr.New(javaerr.IOException, "%s of %s was removed or replaced, so its segments are not checked", lockName, d.root)
 	}
 	info, err := d.ReadVersion()
 	if err != nil {
 		return err
 	}
 	if info != d.info {
-		return javaerr.New(javaerr.IOException, "%s was replaced: VERSION says %v, it was opened with %v", d.CurrentDir(), info, d.info)
+		return javaerr.New(javaerr.IOException, "%s was replaced: VERSION now contains %v, but contained %v when the journal was opened", d.CurrentDir(), info, d.info)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func TestDropMissing(t *testing.T) {
 		{"an empty current/", func(d *st.Disk) { d.Remove("current").Mkdir("current") }, "[1 4 7]", "Directory " + st.RootDir},
 		{"current/ of another journal", func(d *st.Disk) {
 			d.Remove("current").Put("current/VERSION", "namespaceID=1\nstorageType=JOURNAL_NODE\ncTime=0\nclusterID=CID-x\nlayoutVersion=-67\n")
-		}, "[1 4 7]", st.CurrentDir + " was replaced: VERSION says lv=-67;cid=CID-x;nsid=1;c=0"},
+		}, "[1 4 7]", st.CurrentDir + " was replaced: VERSION now contains lv=-67;cid=CID-x;nsid=1;c=0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			mem := st.Formatted(t).DurableCopy()

@@ -135,7 +135,7 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 	}
 	if same, err := d.IsFile(r.Name, r.info); !same {
 		if err == nil {
-			err = errors.Join(fmt.Errorf("%s has changed while it was written again", d.SegmentPath(r.Name)), d.Present(r.Segment))
+			err = errors.Join(fmt.Errorf("%s has changed while the node was rewriting it", d.SegmentPath(r.Name)), d.Present(r.Segment))
 		}
 		return editlog.Scan{}, &unverifiedError{err}
 	}

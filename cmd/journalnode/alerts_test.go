@@ -77,8 +77,8 @@ func requireCause(ts *testscript.TestScript, cause string, hasAlert bool) {
 	if !d.Has(diagnose.Cause(cause)) {
 		ts.Fatalf("status finds %q, %q", d.Causes, d.Nodes[0].Problems)
 	}
-	_, list, _ := strings.Cut(ts.ReadFile(ts.Getenv("REPO")+"/docs/monitoring.md"), "only `journalnode status` can see that:\n\n")
-	list, _, _ = strings.Cut(list, "\n\n")
+	_, list, _ := strings.Cut(ts.ReadFile(ts.Getenv("REPO")+"/docs/monitoring.md"), "\n## What no alert sees\n")
+	list, _, _ = strings.Cut(list, "\n#")
 	if !hasAlert && !strings.Contains(list, cause) {
 		ts.Fatalf("docs/monitoring.md does not list this cause")
 	}

@@ -22,7 +22,16 @@ func editsDumpCommand() *cli.Command {
 The text format has a line for each operation: txid, time, opcode, path and the other fields. The command skips corrupt regions and
 reports them on standard error, and the exit code is then 1. Several sources are read as one log, in the order of their txids.
 
---follow prints each edit of the running nodes as soon as it is committed. It begins with the next edit, or at --from.` + editsSourceHelp,
+--follow prints each edit of the running nodes as soon as it is committed. It begins with the next edit, or at --from.
+
+--path selects the operations on that path or below it, and also deletes, renames and snapshots of the directories above it.
+/dir/.snapshot/NAME selects one snapshot. The path is neither a URI nor a glob. If it is escaped as for hdfs dfs, it also selects the path
+without those backslashes. The option follows neither renames nor symbolic links, and never matches an operation that has no path or
+cannot be decoded.
+
+A TIME needs its zone, as in 2026-03-01T14:05Z or '2026-03-01 15:05:30+01:00'. Some operations have no timestamp. If such an operation may
+lie in the period, the command includes it, and names its txid on standard error. The command always reads the whole log, because a clock
+may have been set back.` + editsSourceHelp,
 		Args: true,
 		Flags: editsFlags(filterFlags(
 			&cli.BoolFlag{Name: "follow", Usage: "print new edits of the running nodes until Ctrl-C or --to"},

@@ -72,7 +72,7 @@ func TestRestore_Steps(t *testing.T) {
 			t.Errorf("the first step is for %s", steps[0].Where)
 		}
 		if site.Install.Release.Version == hadoop.Hadoop342.Version {
-			o.Cite("It is safe to repeat a step.")
+			o.Cite("restore.md#the-commands")
 			o.FollowRestore(steps[:len(steps)-2])
 		}
 		o.FollowRestore(steps)
@@ -130,12 +130,11 @@ func TestRestore_BeforeDelete(t *testing.T) {
 		check(t, o.DataNode.Stop()) // An operator must be faster than the DataNode, which the test cannot guarantee.
 		o.RunScript(o.Writer, "hdfs dfs -rm -skipTrash /rescued")
 		backUp(o, "")
-		o.Cite("journalnode edits dump --op delete")
+		o.Cite("restore.md#restore-to-an-earlier-point")
 		txid := o.NumberIn(o.RunScript(o.Writer, "journalnode edits dump --op delete saved"), `^(\d+)`)
 		o.RunRestore("saved", fmt.Sprint("--dry-run --to ", txid))
 		o.RequireShown(fmt.Sprintf("To undo the delete too, use --to %d.", txid-1))
 
-		o.Cite("Restore to the txid before the delete")
 		o.Restore("saved", fmt.Sprint(txid-1))
 		o.RequireShown(fmt.Sprintf("First operation dropped: %d ", txid))
 		o.RequireShown("hdfs://ns1/rescued")

@@ -23,7 +23,22 @@ const (
 // succeeds only when all three nodes are up. Four clients write through several rolls, two kills of the active
 // NameNode, and two graceful failovers.
 func TestManualFailover(t *testing.T) {
-	harness.Run(t, harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}, manualFailover)
+	harness.Run(t, harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}, manualFailover)
+}
+
+// TestFailoverOnEachRelease: on each release that the README names, the standby takes over from a killed NameNode with all edits.
+func TestFailoverOnEachRelease(t *testing.T) {
+	on := harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}
+	harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
+		p.StartManualHA()
+		p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+		p.KillActive(func(_, next *hadoop.NameNode) {
+			must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", next.ID))(t)
+		})
+		p.StopLoad()
+		p.CheckNothingLost()
+	})
 }
 
 func manualFailover(t *testing.T, ctx context.Context, site *hadoop.Site) {

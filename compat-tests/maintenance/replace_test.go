@@ -74,7 +74,8 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.StopLoad()
 	p.CheckNothingLost()
 	moveDisk := []string{"new-disk", "copy-edits", "moved-edits"} // covered by the movedisk script in cmd/journalnode
-	book.requireAllRun(slices.Concat(changeBlocks, sequenceBlocks, secureBlocks, moveDisk)...)
+	shell := []string{"shell"}                                    // scripts/switch-test.sh runs it.
+	book.requireAllRun(slices.Concat(changeBlocks, sequenceBlocks, secureBlocks, moveDisk, shell)...)
 }
 
 // A runbookCluster is a cluster with a simulated machine for each JournalNode.
@@ -90,7 +91,7 @@ func (r *runbookCluster) replace(m *machine, meanwhile func()) {
 		r.AwaitOps(30)
 		meanwhile()
 	}
-	m.run("replace")
+	m.run("compare", "replace")
 	m.whileDown = nil
 	if log := m.node.FullLog(); !strings.Contains(log, "gojn journalnode") {
 		r.T.Errorf("%s is not ours: %s", m.node.Name, m.node.Tail(5))

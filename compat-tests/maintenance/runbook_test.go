@@ -37,8 +37,8 @@ type runbook struct {
 	unused map[string]bool
 }
 
-// readRunbook parses docs/operations.md. It fails the test if a shell block has no name, because no test could run that
-// block.
+// readRunbook parses docs/operations.md and docs/from-java.md. It fails the test if a shell block has no name, because no
+// test could run that block.
 func readRunbook(t *testing.T) *runbook {
 	t.Helper()
 	for _, tool := range []string{"bash", "curl", "scp", "timeout"} {
@@ -49,8 +49,7 @@ func readRunbook(t *testing.T) *runbook {
 			t.Skip(err)
 		}
 	}
-	root := must(hadoop.RepositoryRoot())(t)
-	text := string(must(os.ReadFile(filepath.Join(root, "docs", "operations.md")))(t))
+	text := harness.ReadRepositoryFile(t, "docs/operations.md") + harness.ReadRepositoryFile(t, "docs/from-java.md")
 	b := &runbook{t: t, blocks: make(map[string]string), unused: make(map[string]bool)}
 	for _, m := range operator.RunbookBlock.FindAllStringSubmatch(text, -1) {
 		if b.unused[m[1]] {

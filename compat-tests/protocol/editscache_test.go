@@ -32,8 +32,8 @@ func TestRPC_EditsCache(t *testing.T) {
 const smallEditsCache = 1000
 
 var cacheDifferences = map[string]difference{
-	"1 max 0":      {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
-	"1 max -1":     {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
+	"1 max 0":      {"java.io.IOException: the request must be for at least one transaction", "6: an IndexOutOfBoundsException of Java's"},
+	"1 max -1":     {"java.io.IOException: the request must be for at least one transaction", "6: an IndexOutOfBoundsException of Java's"},
 	"60 discarded": {"NewerTxnIdException: Highest txn ID available in the journal is 48", "Java serves what was discarded"},
 	"64 committed elsewhere": {"NewerTxnIdException: Highest txn ID available in the journal is 63",
 		"a node that knows that it lags does not say that nothing is new"},

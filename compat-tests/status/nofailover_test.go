@@ -52,9 +52,8 @@ func TestStatus_DeadActive(t *testing.T) {
 			t.Error("the ZKFC has not logged what the manual quotes")
 		}
 
-		o.Cite("Confirm on its console that the machine is off, or switch it off.")
+		o.Cite("troubleshooting.md#the-active-namenode-seems-dead")
 		dead.Kill()
-		o.Cite("add shell(/bin/true) on a line of its own at the end of dfs.ha.fencing.methods on the standby's host, and stop its ZKFC")
 		check(t, o.Reconfigure(hadoop.Properties{fencingMethods: properties[fencingMethods] + "\nshell(/bin/true)"}))
 		o.StopZKFCs()
 		o.ActivatePerManual(o.Other(dead))
@@ -77,12 +76,11 @@ func TestStatus_StandbyCannotRead(t *testing.T) {
 		awaitQuestion(o, remedy.CannotRead)
 		o.RequireStatusAsDocumented("cannot-read")
 		for _, quoted := range []string{"Got error reading edit log input stream", "caught exception initializing"} {
-			o.Cite(quoted)
-			if !strings.Contains(o.Standby().FullLog(), quoted) {
-				t.Errorf("the standby has not logged %q", quoted)
+			if !strings.Contains(o.Standby().FullLog(), quoted) || !strings.Contains(o.Page, quoted) {
+				t.Errorf("the page and the standby's log must have %q", quoted)
 			}
 		}
-		o.Cite("The standby then catches up without a restart.")
+		o.Cite("troubleshooting.md#a-standby-cannot-read")
 		blocked.Store(false)
 		o.FollowAdvice()
 	})

@@ -72,7 +72,7 @@ func TestSync_DamagedSegments(t *testing.T) {
 		if unchanged(plain) {
 			t.Error("it is as it was")
 		}
-		s.Await("the other one is disputed", logged("a damaged segment cannot be repaired", disputed, "is another operation there"))
+		s.Await("the other one is disputed", logged("a damaged segment cannot be repaired", disputed, "is a different operation in the copy"))
 		s.Await("health reports it", func() string {
 			_, health := httpGet(s, hurt, "/health")
 			if !strings.Contains(string(health), `"disputedSegments": 1`) || strings.Contains(string(health), plain) {

@@ -198,7 +198,7 @@ func TestAdvice_JavaStaysStopped(t *testing.T) {
 			t.Error("the Java JournalNode is running")
 		}
 		check(t, o.Write(1))
-		o.Cite("After a repair that has failed or has marked the node as wiped, start gojn in its place.")
+		o.Cite("troubleshooting.md#stop-a-node")
 		o.Journals[nodeset.NodeC].Kind = hadoop.Ours
 		o.FollowAdvice()
 	})

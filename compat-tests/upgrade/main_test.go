@@ -1,4 +1,4 @@
-// Package upgrade tests upgrades and rollbacks of HDFS.
+// Package upgrade tests upgrades and rollbacks of HDFS, and the rolling upgrade of gojn.
 package upgrade
 
 import (

@@ -36,16 +36,16 @@ func testSharedEditsSetting(t *testing.T) {
 		keys []string
 		want string // expected substring of the error
 	}{
-		{"no key", nil, "no key names the nodes of the journal j1"},
+		{"no key", nil, "the site files list no JournalNodes for the journal j1"},
 		{"for all", []string{key, j1}, yes},
-		{"for all, another journal", []string{key, uri(own, "j2")}, "names the nodes of journal j2"},
+		{"for all, another journal", []string{key, uri(own, "j2")}, "lists the JournalNodes of journal j2"},
 		{"of a nameservice", []string{key + ".ns1", j1, key + ".ns2", uri(own, "j2")}, yes},
 		{"of the NameNodes", []string{key + ".ns1.nn1", j1, key + ".ns1.nn2", j1, "dfs.ha.namenodes.ns1", "nn1,nn2"}, yes},
-		{"of NameNodes that are not configured", []string{key + ".ns1.nn1", j1}, "no key names"},
+		{"of NameNodes that are not configured", []string{key + ".ns1.nn1", j1}, "list no JournalNodes"},
 		{"a name of one node that does not resolve", []string{key, uri("gone.invalid", "j1")}, yes},
-		{"a name of any number", []string{key, uri("gone.invalid", "j1"), many, "true"}, "it is not known how many JournalNodes there are"},
+		{"a name of any number", []string{key, uri("gone.invalid", "j1"), many, "true"}, "the number of JournalNodes is unknown"},
 		{"any number", []string{key, j1, many, "true", impl, "org.apache.hadoop.net.DNSDomainNameResolver"},
-			"of 4 JournalNodes at least 3 others"}, // this node is not among the resolved addresses, so it counts as a fourth
+			"with 4 JournalNodes, at least 3 other"}, // this node is not among the resolved addresses, so it counts as a fourth
 		{"another resolver", []string{key, j1, many, "true", impl, "com.acme.Resolver"}, "com.acme.Resolver is not supported"},
 		{"a resolver that is not asked", []string{key, j1, impl, "com.acme.Resolver"}, yes},
 	} {

@@ -57,7 +57,8 @@ func peerCredentials(c *net.UnixConn) (other *unix.Ucred, err error) {
 func serveCommand(command string, handle func(request io.Reader) error, log *slog.Logger) (stop func()) {
 	l, err := net.ListenUnix("unix", controlAddress(command, os.Getpid()))
 	if err != nil {
-		log.Warn("a command cannot reach this node", "command", command, "error", err)
+		log.Warn("a command cannot reach this node", "command", command, "error", err,
+			"remedy", "allow AF_UNIX sockets; until then reload with SIGHUP, and stop the node for allow-vote")
 		return func() {}
 	}
 	go func() {
@@ -158,7 +159,8 @@ func (d *Daemon) allowGap(request io.Reader, log *slog.Logger) error {
 	if err := j.AllowGap(r.First); err != nil {
 		return err
 	}
-	log.Warn("an operator allows the next NameNode to leave a gap in the edit log", "jid", j.ID(), "first", r.First)
+	log.Warn("an operator allows the next NameNode to leave a gap in the edit log", "jid", j.ID(), "first", r.First,
+		"remedy", "when that NameNode is active, run 'journalnode status'")
 	return nil
 }
 

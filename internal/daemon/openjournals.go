@@ -123,7 +123,8 @@ func (o *journalOpener) start(timeout time.Duration, running *sync.WaitGroup, ch
 	select {
 	case <-o.listed:
 	case <-time.After(timeout):
-		o.log.Warn("a disk does not respond: the node starts without the journals on it", "waiting_for", o.WaitingFor())
+		o.log.Warn("a disk does not respond: the node starts without the journals on it", "waiting_for", o.WaitingFor(),
+			"remedy", "check the disk; the journals open when it responds")
 	}
 	running.Go(o.openAll)
 }

@@ -39,7 +39,7 @@ type systemd struct {
 func newSystemd(log *slog.Logger) *systemd {
 	manager, err := SystemdFromEnvironment()
 	if err != nil {
-		log.Warn("the environment names no usable service manager", "error", err)
+		log.Warn("the environment names no usable service manager", "error", err, "remedy", "correct NOTIFY_SOCKET or WATCHDOG_USEC")
 	}
 	s := &systemd{
 		manager:     manager,
@@ -119,7 +119,7 @@ func (s *systemd) ping(d *Daemon, timeout time.Duration) {
 	case s.ctx.Err() != nil:
 	case err != nil:
 		s.log.Error("the node does not answer a call to its own RPC port: if this continues, systemd will restart the node",
-			"error", err)
+			"error", err, "remedy", "report this as a bug, with the thread dump")
 	default:
 		s.sendStatus(d, Alive)
 	}
@@ -167,7 +167,7 @@ func (s *systemd) send(states ...SystemdState) bool {
 	const key = "send"
 	if err := s.manager.Send(states...); err != nil {
 		s.failureLog.LogCause(slog.LevelWarn, key, err.Error(), "cannot report to the service manager",
-			"states", states, "error", err)
+			"states", states, "error", err, "remedy", "check NOTIFY_SOCKET, and that systemd responds")
 		return false
 	}
 	s.failureLog.Forget(key)

@@ -80,7 +80,7 @@ func TestWipedNodesDoNotVouchForEachOther(t *testing.T) {
 	q.start(0)
 	q.start(1)
 	for _, c := range q.clients[:2] {
-		wantRefusal(t, c.StartSegment(2), "3 others that vote must say what they have promised, 2 did", "does not vote")
+		wantRefusal(t, c.StartSegment(2), "3 other voting nodes must report their promised epoch, but 2 did", "does not vote")
 	}
 	q.start(2)
 	q.clients[0].Epoch = 2

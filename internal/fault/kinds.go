@@ -102,4 +102,4 @@ var kindTable = []kindInfo{
 }
 
 // Roll is the instruction to roll the edit log, worded to complete the sentence of a remedy.
-const Roll = "roll the edits while this node runs (hdfs dfsadmin -rollEdits)"
+const Roll = "roll the edits while this node runs (journalnode safe-to-restart --wait --roll)"

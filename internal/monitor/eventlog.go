@@ -46,7 +46,8 @@ func LogEvents(log *slog.Logger) journal.Listener {
 			log.Info("log segment closed without being finalized", "first", e.First, "last", e.Last, "reason", e.Reason)
 		case journal.SegmentsVanished:
 			log.Error("log segments are missing: their files were removed from the disk", "segments", len(e.Segments),
-				"first", e.Segments[0].Name, "last", e.Segments[len(e.Segments)-1].Name)
+				"first", e.Segments[0].Name, "last", e.Segments[len(e.Segments)-1].Name,
+				"remedy", "restore the files, or let the node download them from the other nodes")
 		case journal.SegmentSetAside:
 			log.Warn("log segment set aside: its file was renamed and is no longer used", "name", e.Name, "suffix", e.Suffix)
 		case journal.FileAltered:
@@ -82,7 +83,7 @@ func LogEvents(log *slog.Logger) journal.Listener {
 			log.Info("accepted recovery", "state", e.State, "epoch", e.Epoch, "downloaded", e.Downloaded, "url", e.From)
 		case journal.SourceFailed:
 			log.Warn("cannot download the segment of a recovery from another node: trying the remaining nodes", "state", e.State,
-				"url", e.From, "error", e.Err)
+				"url", e.From, "error", e.Err, "remedy", "check the HTTP port and the disk of that node")
 		case journal.SpaceShort:
 			log.Error("not enough disk space", "problem", e.Problem, "free_bytes", e.Free.FreeBytes, "free_inodes", e.Free.FreeInodes,
 				"reserve_bytes", e.ReserveLeft)
@@ -91,7 +92,8 @@ func LogEvents(log *slog.Logger) journal.Listener {
 		case journal.EditsCacheLost:
 			log.Info("the cache of recent edits was emptied: standby NameNodes read older edits over HTTP", "reason", e.Reason)
 		case journal.UpgradeAbandoned:
-			log.Warn("an unfinished upgrade was undone: the journal is back in its pre-upgrade state", "reason", e.Reason)
+			log.Warn("an unfinished upgrade was undone: the journal is back in its pre-upgrade state", "reason", e.Reason,
+				"remedy", "repeat the upgrade of HDFS")
 		case journal.VoteWithheld:
 			log.Error("the journal does not know what it has promised, because it is new or was emptied: " +
 				"this node takes no part in failovers until a NameNode starts a log segment on it, " +
@@ -99,14 +101,15 @@ func LogEvents(log *slog.Logger) journal.Listener {
 		case journal.VoteGranted:
 			if e.Note != "" {
 				log.Warn("the journal votes because of 'journalnode allow-vote', although its last promised epoch is unknown",
-					"note", e.Note)
+					"note", e.Note, "remedy", "run 'journalnode status'; the next roll ends this warning")
 			} else {
 				log.Info("the journal takes part in failovers and recoveries again")
 			}
 		case journal.TakesPart:
 			log.Info("the journal receives edits: the active NameNode's segment is open here", "first", e.First)
 		case journal.TakesNoPart:
-			log.Info("the journal receives no edits until the active NameNode starts its next segment", "reason", e.Reason)
+			log.Info("the journal receives no edits until the active NameNode starts its next segment", "reason", e.Reason,
+				"remedy", "if this lasts, run 'journalnode status'")
 		case journal.CallRefused:
 			refusals.Log(slog.LevelWarn, fmt.Sprintf("%.255s %s %s %s", jid, e.Call, e.Client, e.Cause), "request refused", "jid", jid,
 				"op", e.Call, "client", e.Client, "class", javaerr.ClassOf(e.Err), "error", e.Err)

@@ -48,8 +48,8 @@ func scrub(ctx context.Context, journals func() []*jnserver.Journal, conf hadoop
 					return
 				}
 				if err != nil {
-					log.Warn("a finalized segment is damaged, which cannot be recorded: trying again in the next scrub",
-						"jid", j.ID(), "error", err)
+					log.Warn("a finalized segment is damaged, which cannot be recorded in the journal's state: trying again in the next scrub",
+						"jid", j.ID(), "error", err, "remedy", "check the disk")
 				}
 			}
 			log.Info("the scrub has read all finalized segments", "jid", j.ID(), "took_ms", time.Since(began).Milliseconds())

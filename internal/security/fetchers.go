@@ -38,7 +38,8 @@ func NewFetchers(s *hadoopconf.JournalNode, tls *ssl.NodeClient, creds *Credenti
 		once := logging.NewLimited(log, 24*time.Hour, 100, time.Now)
 		f.onPlainHTTP = func(host string) {
 			once.Log(slog.LevelWarn, host,
-				"segments are downloaded over plain HTTP from a node, although dfs.http.policy is HTTPS_ONLY here", "host", host)
+				"segments are downloaded over plain HTTP from a node, although dfs.http.policy is HTTPS_ONLY here", "host", host,
+				"remedy", "change that node to HTTPS")
 		}
 	}
 	return f

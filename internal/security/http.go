@@ -141,7 +141,8 @@ func (a *httpAccess) logRefusal(r *http.Request, cause, text string) {
 	from := clientAddress(r).String()
 	user, _ := r.Context().Value(userKey{}).(HTTPUser)
 	a.limitedLog.Log(slog.LevelWarn, from+" "+cause, "HTTP request refused", "page", hadooprpc.ShownName(r.URL.Path), "from", from,
-		"user", hadooprpc.ShownName(user.Principal), "error", hadooprpc.ShownName(text))
+		"user", hadooprpc.ShownName(user.Principal), "error", hadooprpc.ShownName(text),
+		"remedy", "if it is legitimate, allow the user, or the host in gojn.http.hosts")
 }
 
 // clientAddress returns the client's IP address. If that cannot be parsed, it returns the zero Addr, which only the

@@ -156,7 +156,8 @@ func (id *identity) checkKeytabs(problems map[*kerberos.Keytab]string) {
 		switch {
 		case problem == problems[keytab]:
 		case problem != "":
-			id.log.Error("a keytab cannot be read: its old keys stay in use until the node stops", "error", problem)
+			id.log.Error("a keytab cannot be read: its old keys stay in use until the node stops", "error", problem,
+				"remedy", "correct the file before the next restart")
 		default:
 			id.log.Info("the keytab can be read again", "keytab", keytab.Path())
 		}

@@ -41,13 +41,14 @@ func newRPCAccess(s *hadoopconf.JournalNode, id *identity, log *slog.Logger) (*r
 	}
 	a.logins = newLoginAudit(log, s.Release)
 	a.groups = authorize.NewGroups(a.ugi.getGroups.Add, func(user string, err error) {
-		a.limitedLog.Log(slog.LevelWarn, "groups: "+err.Error(), "cannot look up the groups of a user", "user", user, "error", err)
+		a.limitedLog.Log(slog.LevelWarn, "groups: "+err.Error(), "cannot look up the groups of a user", "user", user, "error", err,
+			"remedy", "check LDAP or SSSD, or set hadoop.user.group.static.mapping.overrides")
 	})
 	if id != nil {
 		id.login.Observe = a.ugi.recordLogin
 		a.editUsers = newEditUsers(id, s.Security.NameNodes)
 		if !s.Authorization.Enabled {
-			log.Warn("hadoop.security.authorization is false, so the rule for downloads also applies to RPC: "+
+			log.Warn("hadoop.security.authorization is false, so only users who may download edits may use RPC: "+
 				"a NameNode that is not listed here cannot write or read edits", "allowed", a.editUsers.String())
 		}
 	}

@@ -59,7 +59,8 @@ func (a *rpcAccess) reload(s *hadoopconf.JournalNode) error {
 	onlyFiles := a.groups.Configure(s.Authorization.Groups, a.log)
 	needsGroups := lists.proxies.NeedsGroups() || (lists.policy != nil && lists.policy.NeedsGroups())
 	if onlyFiles && needsGroups {
-		a.log.Warn("the command id is missing: only the groups in /etc/group are known")
+		a.log.Warn("the command id is missing: only the groups in /etc/group are known",
+			"remedy", "install it, or set hadoop.user.group.static.mapping.overrides")
 	}
 	a.lists.Store(lists)
 	return nil

@@ -48,7 +48,7 @@ func (j *Journal) Retrieve(since, last editlog.TxID) (Edits, error) {
 		return Edits{}, err
 	}
 	if last < since {
-		return Edits{}, javaerr.New(javaerr.IOException, "at least one transaction must be asked for")
+		return Edits{}, javaerr.New(javaerr.IOException, "the request must be for at least one transaction")
 	}
 	header := editlog.AppendHeader(nil, layout)
 	e := Edits{Parts: make([][]byte, 1, 1+len(blocks)), Bytes: int64(len(header))}

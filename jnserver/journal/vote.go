@@ -88,7 +88,7 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 	}
 	highest, noClaim := j.env.Peers.NothingPromised(ctx, j.jid)
 	if highest > storage.MaxLearned {
-		noClaim = fmt.Errorf("a node says that it has promised epoch %d, which no NameNode gets to", highest)
+		noClaim = fmt.Errorf("a node says that it has promised epoch %d, which is implausibly high", highest)
 		highest = 0
 	}
 	j.noClaim.Store(&noClaim)

@@ -469,7 +469,7 @@ func TestFailedClaimVoteReportsReason(t *testing.T) {
 		env.FS = memfs.Inject(jt.Everything(mem), f.Hook)
 		j := jt.Open(t, env)
 		journal.AccessOf(j).Hold(func() { j.ClaimVote(t.Context()) })
-		jt.WantError(t, j.VoteError(), javaerr.IOException, "which no NameNode gets to")
+		jt.WantError(t, j.VoteError(), javaerr.IOException, "which is implausibly high")
 		peers.Highest, f.Armed = 0, true
 		j.ClaimVote(t.Context())
 		wantCause(t, j.NoClaim(), syscall.EIO)

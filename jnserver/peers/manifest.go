@@ -71,7 +71,7 @@ func newManifest(sent *pb.RemoteEditLogManifestProto) (Manifest, error) {
 		}
 		s := storage.Range{First: storage.TxID(l.GetStartTxId()), Last: storage.TxID(l.GetEndTxId())}
 		if s.First <= before || s.Last < s.First {
-			return Manifest{}, fmt.Errorf("the answer is no manifest: segment %d-%d after txid %d", s.First, s.Last, before)
+			return Manifest{}, fmt.Errorf("the node sent an invalid manifest: segment %d-%d follows txid %d", s.First, s.Last, before)
 		}
 		before = s.Last
 		m.Segments = append(m.Segments, s)

@@ -52,7 +52,7 @@ func (l List) HasSelf(errs []error) bool {
 var (
 	// ErrMyself means that the queried peer is this node. The peer is then omitted from [List.Peers] until its name
 	// resolves to a different address.
-	ErrMyself = errors.New("this is the asking node itself")
+	ErrMyself = errors.New("that address belongs to this node")
 	// ErrNoStorageInfo means that the peer does not support getStorageInfo, which was added in Hadoop 3.5.0.
 	ErrNoStorageInfo = errors.New("does not support getStorageInfo, which was added in Hadoop 3.5.0")
 	// ErrClosed means that [Peers.Close] has been called.
@@ -63,7 +63,7 @@ var (
 	ErrNotListed = errors.New("this node has not found itself in " + keySharedEdits + ", so no other node's segment replaces one of " +
 		"its own: correct the key and restart the node")
 	// ErrNotConfigured means that no configuration key lists the journal's nodes.
-	ErrNotConfigured = errors.New("no key names the nodes of the journal")
+	ErrNotConfigured = errors.New("the site files list no JournalNodes for the journal")
 )
 
 // Peers is a client for querying the other JournalNodes. It is safe for concurrent use by multiple goroutines.

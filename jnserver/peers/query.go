@@ -105,7 +105,7 @@ func baseURL(peer Peer, from string, port uint32) (string, error) {
 	if from != "" {
 		u, err := url.Parse(from)
 		if err != nil || (u.Scheme != "http" && u.Scheme != "https") {
-			return "", fmt.Errorf("'%.200s' is no address of an HTTP server", from)
+			return "", fmt.Errorf("the node reports the invalid HTTP address '%.200s'", from)
 		}
 		scheme = u.Scheme
 		if u.Port() != "" {
@@ -113,7 +113,7 @@ func baseURL(peer Peer, from string, port uint32) (string, error) {
 		}
 	}
 	if n, err := strconv.ParseUint(portText, 10, 16); err != nil || n == 0 {
-		return "", fmt.Errorf("'%.200s', port %d: no port of an HTTP server", from, port)
+		return "", fmt.Errorf("the node reports the HTTP address '%.200s' with the invalid port %d", from, port)
 	}
 	return (&url.URL{Scheme: scheme, Host: net.JoinHostPort(peer.Host, portText)}).String(), nil
 }

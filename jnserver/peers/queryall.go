@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	errUnresolved = errors.New("it is not known how many JournalNodes there are")
+	errUnresolved = errors.New("the number of JournalNodes is unknown")
 	errNotAwaited = errors.New("its answer was not needed")
 )
 
@@ -28,7 +28,7 @@ var (
 func (p *Peers) resolveMembers(ctx context.Context, j Journal) ([]node, error) {
 	q, err := p.nodeListFor(j)
 	if err == nil && q.journalID != j.ID {
-		err = fmt.Errorf("%s names the nodes of journal %s, not those of %s", q.key, q.journalID, j.ID)
+		err = fmt.Errorf("%s lists the JournalNodes of journal %s, but this journal is %s", q.key, q.journalID, j.ID)
 	}
 	if err != nil {
 		return nil, errorWithRemedy{err, "set " + keySharedEdits + " in this node's hdfs-site.xml as the NameNodes have it, and restart " +

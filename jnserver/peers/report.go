@@ -92,8 +92,8 @@ func (p *Peers) addFinalized(ctx context.Context, r *Report, peer Peer, j Journa
 	return err
 }
 
-// addInProgress adds to r the segments that follow its finalized ones. A Java JournalNode must read its in-progress
-// segment to respond.
+// addInProgress adds to r the segments that follow its finalized ones. The call is expensive for a Java JournalNode,
+// which scans its in-progress segment to respond.
 func (p *Peers) addInProgress(ctx context.Context, r *Report, peer Peer, j Journal) error {
 	after := storage.TxID(0)
 	if len(r.Segments) > 0 {

@@ -29,7 +29,7 @@ func TestSharedEditsKeyPrecedence(t *testing.T) {
 		key   string
 		named string // journal of the URI if it is not j's
 	}{
-		{name: "nothing", j: Journal{ID: "ns1"}, want: "no key names"},
+		{name: "nothing", j: Journal{ID: "ns1"}, want: "list no JournalNodes"},
 		{name: "one for all", conf: hadoopconf.SharedEdits{Base: a}, j: Journal{ID: "ns1"}, want: "a b c"},
 		{name: "the nameservice's before one for all", conf: hadoopconf.SharedEdits{Base: a, BySuffix: values{"ns2": b}},
 			j: Journal{"ns2", "ns2"}, want: "d e f", key: ".ns2"},
@@ -56,14 +56,14 @@ func TestSharedEditsKeyPrecedence(t *testing.T) {
 		{name: "of one NameNode only, which Java refuses", conf: hadoopconf.SharedEdits{BySuffix: values{"ns1.nn1": a}, NameNodes: twoNN},
 			j: Journal{"ns1", "ns1"}, want: "name different JournalNodes"},
 		{name: "of a NameNode of no nameservice", conf: hadoopconf.SharedEdits{BySuffix: values{"ns1.nn1": a}}, j: Journal{"ns1", "ns1"},
-			want: "no key names"},
+			want: "list no JournalNodes"},
 		{name: "2.x: by the path", conf: hadoopconf.SharedEdits{BySuffix: values{"x": a, "y": b}}, j: Journal{ID: "ns2"}, want: "d e f", key: ".y"},
 		{name: "2.x: by the path, of the NameNodes", conf: hadoopconf.SharedEdits{
 			BySuffix:  values{"x.1": a, "x.2": a, "y.1": b, "y.2": b},
 			NameNodes: map[string][]string{"x": {"1", "2"}, "y": {"1", "2"}}}, j: Journal{ID: "ns2"}, want: "d e f", key: ".y.1"},
 		{name: "an unknown nameservice: by the path", conf: hadoopconf.SharedEdits{BySuffix: values{"x": a, "y": b}},
 			j: Journal{"ns2", "z"}, want: "d e f", key: ".y"},
-		{name: "by the path: none", conf: hadoopconf.SharedEdits{BySuffix: values{"x": a, "y": b}}, j: Journal{ID: "ns3"}, want: "no key names"},
+		{name: "by the path: none", conf: hadoopconf.SharedEdits{BySuffix: values{"x": a, "y": b}}, j: Journal{ID: "ns3"}, want: "list no JournalNodes"},
 		{name: "by the path: two that agree", conf: hadoopconf.SharedEdits{BySuffix: values{"x": a, "y": a}}, j: Journal{ID: "ns1"},
 			want: "a b c", key: ".x"},
 		{name: "by the path: two that do not", conf: hadoopconf.SharedEdits{BySuffix: values{"x": a, "y": "qjournal://d/ns1"}},
@@ -86,7 +86,7 @@ func TestSharedEditsKeyPrecedence(t *testing.T) {
 				if !strings.Contains(err.Error(), c.want) {
 					t.Errorf("error %v, want %s", err, c.want)
 				}
-				if want := strings.Contains(c.want, "no key names"); errors.Is(err, ErrNotConfigured) != want && want {
+				if want := strings.Contains(c.want, "list no JournalNodes"); errors.Is(err, ErrNotConfigured) != want && want {
 					t.Errorf("%v is no ErrNotConfigured", err)
 				}
 				return

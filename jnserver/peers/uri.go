@@ -61,7 +61,7 @@ func parseNodeList(key, value string) (nodeList, error) {
 }
 
 var (
-	errNodeAddress = errors.New("is no host:port, [v6]:port or host")
+	errNodeAddress = errors.New("is not of the form host, host:port or [IPv6]:port")
 	errNodePort    = errors.New("the port is not between 1 and 65535")
 )
 

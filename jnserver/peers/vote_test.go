@@ -92,13 +92,13 @@ func TestNothingPromised(t *testing.T) {
 		{"none of three", []behavior{silent, silent}, "0 did"},
 		{"three of five", []behavior{zero, zero, zero, silent}, ""},
 		{"three of five, one has promised to a writer without a majority", []behavior{zero, zero, zero, promised}, ""},
-		{"two of five", []behavior{zero, zero, silent, unformatted}, "of 5 JournalNodes at least 3 others"},
+		{"two of five", []behavior{zero, zero, silent, unformatted}, "with 5 JournalNodes, at least 3 other"},
 		{"three of four", []behavior{zero, zero, zero}, ""},
 		{"two of four are half", []behavior{zero, zero, down}, "at least 3 others"},
-		{"the only node", nil, "of 1 JournalNodes at least 1 others"},
+		{"the only node", nil, "with 1 JournalNodes, at least 1 other"},
 		{"one of two", []behavior{zero}, "at least 2 others"},
-		{"itself at another address is not another", []behavior{zero, itself}, "2 others must confirm that nothing was ever promised, 1 did"},
-		{"itself twice in five", []behavior{itself, itself, zero, zero}, "3 others must confirm that nothing was ever promised, 2 did"},
+		{"itself at another address is not another", []behavior{zero, itself}, "2 others must confirm that they have never promised an epoch, but 1 did"},
+		{"itself twice in five", []behavior{itself, itself, zero, zero}, "3 others must confirm that they have never promised an epoch, but 2 did"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -166,8 +166,8 @@ func TestNothingPromisedRequiresKnownMembers(t *testing.T) {
 		conf hadoopconf.SharedEdits
 		want string
 	}{
-		{hadoopconf.SharedEdits{Base: uriOf("other", nodes...)}, "names the nodes of journal other"},
-		{hadoopconf.SharedEdits{BySuffix: map[string]string{"ns1": uriOf("other", nodes...)}}, "no key names"},
+		{hadoopconf.SharedEdits{Base: uriOf("other", nodes...)}, "lists the JournalNodes of journal other"},
+		{hadoopconf.SharedEdits{BySuffix: map[string]string{"ns1": uriOf("other", nodes...)}}, "list no JournalNodes"},
 		{hadoopconf.SharedEdits{Base: scheme + "all:1;gone/ns1", ResolveNames: true}, "gone does not resolve"},
 		{hadoopconf.SharedEdits{Base: uriOf("ns1", nodes...), ResolveNames: true, Resolver: "com.acme.R"}, "com.acme.R is not supported"},
 		{hadoopconf.SharedEdits{Base: "file:///x"}, "is no qjournal://"},
@@ -180,7 +180,7 @@ func TestNothingPromisedRequiresKnownMembers(t *testing.T) {
 	// A name of one node that does not resolve is a node that is silent.
 	one := append(slices.Clone(nodes), Peer{"gone", 1})
 	if _, err := votingClient(t, Config{Resolver: names}, one...).NothingPromised(ctx, "ns1"); err == nil ||
-		!strings.Contains(err.Error(), "of 4 JournalNodes at least 3 others") {
+		!strings.Contains(err.Error(), "with 4 JournalNodes, at least 3 other") {
 		t.Error(err)
 	}
 }
@@ -283,7 +283,7 @@ func TestHighestPromise_Lists(t *testing.T) {
 		{"of the two others, of which one is silent", list(b, gone), "has not found itself"},
 		{"of one other, which is silent", list(gone), "has not found itself"},
 		{"with one node twice", list(self, a, a), "1 did"},
-		{"a name that leaves out a node that is down", byName("all"), "of 3 JournalNodes"},
+		{"a name that leaves out a node that is down", byName("all"), "with 3 JournalNodes"},
 		{"a name that does not resolve now", byName("gone"), "gone does not resolve"},
 	} {
 		_, err := votingClient(t, Config{SharedEdits: c.conf, Resolver: newFakeResolver("all", a.Host)}).HighestPromise(ctx, "ns1")
@@ -323,7 +323,7 @@ func TestIncompleteDNSDoesNotShrinkCluster(t *testing.T) {
 	p := votingClient(t, Config{Resolver: names, SharedEdits: hadoopconf.SharedEdits{
 		Base: scheme + net.JoinHostPort("all", strconv.Itoa(nodes[1].Port)) + "/ns1", ResolveNames: true,
 	}})
-	if _, err := p.NothingPromised(ctx, "ns1"); err == nil || !strings.Contains(err.Error(), "of 2 JournalNodes at least 2 others") {
+	if _, err := p.NothingPromised(ctx, "ns1"); err == nil || !strings.Contains(err.Error(), "with 2 JournalNodes, at least 2 other") {
 		t.Fatalf("one node of unknown many gave the vote: %v", err)
 	}
 	if got := []int{p.recordClusterSize("ns1", 3), p.recordClusterSize("ns1", 2), p.recordClusterSize("ns2", 2)}; !slices.Equal(got, []int{3, 3, 2}) {

@@ -52,10 +52,10 @@ func TestVotersRequiresKnownMembers(t *testing.T) {
 		conf hadoopconf.SharedEdits
 		want string
 	}{
-		{"no key", hadoopconf.SharedEdits{}, "no key names the nodes"},
+		{"no key", hadoopconf.SharedEdits{}, "list no JournalNodes"},
 		{"the old list", hadoopconf.SharedEdits{Base: uriOf("ns1", other)}, "jn1:8485, exactly once, but lists it 0 times"},
 		{"listed twice", hadoopconf.SharedEdits{Base: uriOf("ns1", self, other, self)}, "jn1:8485, exactly once, but lists it 2 times"},
-		{"another journal", hadoopconf.SharedEdits{Base: uriOf("ns2", self, other)}, "names the nodes of journal ns2"},
+		{"another journal", hadoopconf.SharedEdits{Base: uriOf("ns2", self, other)}, "lists the JournalNodes of journal ns2"},
 		{"a name of many", hadoopconf.SharedEdits{Base: uriOf("ns1", self, other), ResolveNames: true}, "may omit nodes that are down"},
 		{"itself by a name that does not resolve", hadoopconf.SharedEdits{Base: uriOf("ns1", self, other)}, ""},
 	} {

@@ -28,7 +28,7 @@ func (c Copies) MayTruncate(last storage.TxID, end int64, epoch storage.Epoch) C
 	case epoch == 0:
 		return Cut{Verdict: No, Reason: "a segment is truncated only during a NameNode's recovery"}
 	case own.End() != storage.InvalidTxID:
-		return Cut{Verdict: No, Reason: fmt.Sprintf("this node has it finalized or accepted up to txid %d", own.End())}
+		return Cut{Verdict: No, Reason: fmt.Sprintf("this node has finalized or accepted the segment up to txid %d", own.End())}
 	}
 	for i, peer := range c.All {
 		// A later writer starts the same segment again only if none of its transactions reached a majority.

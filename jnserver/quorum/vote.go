@@ -25,7 +25,7 @@ func NothingPromised(o Others) (Verdict, string) {
 	case o.Nodes-1-promised < need:
 		verdict = No
 	}
-	return verdict, fmt.Sprintf("of %d JournalNodes at least %d others must confirm that nothing was ever promised, %d did: %s",
+	return verdict, fmt.Sprintf("with %d JournalNodes, at least %d others must confirm that they have never promised an epoch, but %d did: %s",
 		o.Nodes, need, neverPromised, o)
 }
 
@@ -57,6 +57,6 @@ func EnoughPromisesKnown(o Others) (Verdict, string) {
 	case voters+deny+silent < least:
 		verdict = No
 	}
-	return verdict, fmt.Sprintf("of %d JournalNodes %d others that vote must say what they have promised, %d did: %s",
+	return verdict, fmt.Sprintf("with %d JournalNodes, %d other voting nodes must report their promised epoch, but %d did: %s",
 		o.Nodes, min(majority, o.Nodes-1), voters, o)
 }

@@ -57,12 +57,12 @@ func TestEnoughPromisesKnown(t *testing.T) {
 			t.Errorf("beside %q: %v, want %v: %s", letters, got, want, why)
 		}
 	}
-	if _, why := EnoughPromisesKnown(parseOthers("a")); !strings.Contains(why, "of 2 JournalNodes 1 others") {
+	if _, why := EnoughPromisesKnown(parseOthers("a")); !strings.Contains(why, "with 2 JournalNodes, 1 other") {
 		t.Errorf("of two nodes: %s", why)
 	}
 	short := parseOthers("i")
 	short.Nodes = 3
-	if got, why := EnoughPromisesKnown(short); got != Unknown || !strings.Contains(why, "of 3 JournalNodes 2 others") {
+	if got, why := EnoughPromisesKnown(short); got != Unknown || !strings.Contains(why, "with 3 JournalNodes, 2 other") {
 		t.Errorf("a node without an entry: %v, %s", got, why)
 	}
 	foreign := parseOthers("---")

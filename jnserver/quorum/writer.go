@@ -94,7 +94,7 @@ func FindWriter(nodes int, first, now []Node) Writer {
 // verdict is Yes, the fault gives the reason. The state n must date from the second poll or later. An open segment is
 // not enough: once a node has missed a batch, the writer sends it no edits until the next roll.
 func (w Writer) InQuorum(n Node) (Verdict, fault.Fault) {
-	const untilRoll = "; it receives edits from the next roll on (hdfs dfsadmin -rollEdits)"
+	const untilRoll = "; it receives edits from the next roll on"
 	why, unfit := n.disqualifyingFault()
 	epoch := max(w.Epoch, n.Writer)
 	switch {

@@ -28,7 +28,8 @@ func (s *Syncer) formatFromPeers(ctx context.Context, configured peers.Journal) 
 		}
 		if err != nil {
 			limited.LogCause(slog.LevelWarn, "format", err.Error(),
-				"the journal cannot be formatted like that of another node: trying again", "error", err)
+				"the journal cannot be formatted like that of another node: trying again", "error", err,
+				"remedy", "start the other nodes; if they are Java JournalNodes before 3.5.0, run 'journalnode join'")
 		}
 		pause = min(pause, s.cfg.Interval)
 		select {

@@ -26,11 +26,13 @@ func checkTask(ctx context.Context, j *jnserver.Journal, log *slog.Logger) *task
 	return &task{run: func() {
 		if err := j.CheckFiles(ctx); err != nil {
 			limited.LogCause(slog.LevelWarn, "files", err.Error(),
-				"cannot check the directory for files that were put in: trying again", "error", err)
+				"cannot check the directory for files that were put in: trying again", "error", err,
+				"remedy", "if a file cannot be renamed, remove it before the node's next start")
 		}
 		if err := j.CheckServed(ctx); err != nil && ctx.Err() == nil {
 			limited.LogCause(slog.LevelWarn, "checking", err.Error(),
-				"a finalized segment is damaged, which cannot be recorded: trying again the next time the segment is read", "error", err)
+				"a finalized segment is damaged, which cannot be recorded in the journal's state: trying again the next time the segment is read", "error", err,
+				"remedy", "check the disk")
 		}
 	}}
 }

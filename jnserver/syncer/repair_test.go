@@ -117,7 +117,7 @@ func TestRepair_Disputed(t *testing.T) {
 		if st := b.s.Status()[0]; st.Disputed != 1 || st.Missing != 0 || len(c.downloads()) > 2*15 {
 			t.Errorf("%+v after %v", st, c.downloads())
 		}
-		b.wantNotRepaired("txid 7 at offset 71 is another operation there")
+		b.wantNotRepaired("txid 7 at offset 71 is a different operation in the copy")
 		b.must(b.mem.Rename(segmentPath(4, 9), "/data/kept"))
 		advanceTime(3 * time.Minute)
 		if !bytes.Equal(b.content(4, 9), other) {

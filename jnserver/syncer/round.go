@@ -97,7 +97,8 @@ type source struct {
 func (s *journalSyncer) round(ctx context.Context) (waitingFor storage.TxID, err error) {
 	if err := s.journal.DropMissing(); err != nil {
 		s.limitedLog.LogCause(slog.LevelWarn, "listing", err.Error(), "the directory of the segments cannot be read: "+
-			"deleted segment files cannot be detected, but other missing segments are still fetched", "error", err)
+			"deleted segment files cannot be detected, but other missing segments are still fetched", "error", err,
+			"remedy", "check the disk")
 	} else {
 		s.limitedLog.Forget("listing")
 	}
@@ -158,7 +159,8 @@ func (s *journalSyncer) withoutReplacements(missing []fetch.MissingSegment) (_ [
 		return replaces
 	})
 	if err != nil {
-		s.limitedLog.Log(slog.LevelWarn, "unlisted", "a segment of other nodes is not fetched", "error", err)
+		s.limitedLog.Log(slog.LevelWarn, "unlisted", "a segment of other nodes is not fetched", "error", err,
+			"remedy", "correct dfs.namenode.shared.edits.dir, and restart the node")
 	}
 	return missing, err
 }
@@ -190,7 +192,8 @@ func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, er
 	list, err := s.cfg.Peers.Of(ctx, ref)
 	if err != nil {
 		s.limitedLog.LogCause(slog.LevelWarn, "nodes", err.Error(),
-			"the other JournalNodes are not known: segments that are missing here are not fetched", "error", err)
+			"the other JournalNodes are not known: segments that are missing here are not fetched", "error", err,
+			"remedy", "set dfs.namenode.shared.edits.dir as the NameNodes have it")
 		return a, err
 	}
 	if s.limitedLog.Forget("nodes") {
@@ -229,7 +232,8 @@ func (s *journalSyncer) queryManifests(ctx context.Context) (a peerManifests, er
 	case a.asked > 0 && len(a.sources) == 0:
 		return a, errors.New("no other JournalNode has returned its list of segments")
 	case !a.trusted && !slices.ContainsFunc(errs, mayBeSelf):
-		s.limitedLog.Log(slog.LevelWarn, "elsewhere", "segments that are missing here are not fetched", "error", errOtherCluster)
+		s.limitedLog.Log(slog.LevelWarn, "elsewhere", "segments that are missing here are not fetched", "error", errOtherCluster,
+			"remedy", "correct dfs.namenode.shared.edits.dir, and restart the node")
 		return a, errOtherCluster
 	}
 	return a, nil

@@ -90,7 +90,7 @@ func TestWatch(t *testing.T) {
 		b.corruptAndOpen(1, 3)
 		advanceTime(30 * time.Minute)
 		b.wantSegments("[[1,3]]")
-		b.wantNotRepaired("no key names the nodes")
+		b.wantNotRepaired("list no JournalNodes")
 	})
 }
 

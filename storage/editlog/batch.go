@@ -7,7 +7,7 @@ import (
 
 // ErrBatch is wrapped by the error from [CheckBatch] if a frame has an unexpected txid, or if data follows the last
 // expected frame.
-var ErrBatch = errors.New("the batch does not have the announced transactions")
+var ErrBatch = errors.New("the batch does not contain the transactions that the request names")
 
 // HasLengths reports whether frames of the given layout version have a length field.
 func HasLengths(layoutVersion int32) bool { return layoutVersion <= firstLayoutWithLengths }
@@ -61,7 +61,7 @@ func Fit(b []byte, room int) (length int, count int64) {
 func parseCompleteHead(b []byte) (Frame, error) {
 	f, err := parseHead(b)
 	if err == nil && f.Length > len(b) {
-		err = fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, f.Length, len(b))
+		err = fmt.Errorf("%w: it needs %d bytes, but only %d remain", ErrTooShort, f.Length, len(b))
 	}
 	return f, err
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // ErrDiffers is wrapped by the error from [Copy.Compare] if two copies of a segment contradict each other.
-var ErrDiffers = errors.New("the copy does not have what can still be read here")
+var ErrDiffers = errors.New("the copy lacks transactions that are readable in the local file")
 
 // A Likeness describes what two consistent copies of a segment have in common.
 type Likeness struct {
@@ -39,7 +39,7 @@ func (c *Copy) Compare(o *Copy, first TxID) (Likeness, error) {
 					return like, err
 				}
 				if !equal {
-					return like, fmt.Errorf("%w: txid %d at offset %d is another operation there",
+					return like, fmt.Errorf("%w: txid %d at offset %d is a different operation in the copy",
 						ErrDiffers, id, here.offset)
 				}
 				like.Frames++

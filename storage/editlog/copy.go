@@ -9,7 +9,7 @@ import (
 
 // ErrUnclear is wrapped by the error from [ReadCopy] if the file is too badly damaged to determine which transactions
 // it still contains.
-var ErrUnclear = errors.New("it is not clear what can still be read")
+var ErrUnclear = errors.New("cannot determine which transactions are still readable")
 
 // maxRuns limits the number of runs in a Copy, which bounds its memory use and the time to compare two copies.
 const maxRuns = 4096
@@ -68,7 +68,7 @@ func (c *Copy) findRuns() error {
 			case err != nil:
 				return err
 			case found.gaveUp:
-				return fmt.Errorf("the search for good frames from offset %d on was given up", off)
+				return fmt.Errorf("the search for intact transactions after offset %d took too long", off)
 			case !found.ok:
 				return c.readEnd(w, next, off)
 			}

@@ -53,11 +53,11 @@ const (
 
 // These errors describe an invalid frame. ParseFrame wraps them, and Scan.Reason includes their text.
 var (
-	ErrPadding  = errors.New("padding instead of a frame")
+	ErrPadding  = errors.New("found padding where a transaction should begin")
 	ErrTooShort = errors.New("data ends inside the frame")
 	ErrLength   = errors.New("impossible frame length")
 	ErrChecksum = errors.New("checksum does not match")
-	ErrRepeated = errors.New("a transaction is there twice") // appears in Scan.Reason; never returned by ParseFrame
+	ErrRepeated = errors.New("a transaction occurs twice") // appears in Scan.Reason; never returned by ParseFrame
 )
 
 // A Frame describes one encoded edit log operation. It does not hold the operation's body.
@@ -82,7 +82,7 @@ func ParseFrame(b []byte) (Frame, error) {
 		return Frame{}, err
 	}
 	if f.Length > len(b) {
-		return Frame{}, fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, f.Length, len(b))
+		return Frame{}, fmt.Errorf("%w: it needs %d bytes, but only %d remain", ErrTooShort, f.Length, len(b))
 	}
 	sum := f.Length - crcLen
 	if err := verifyChecksum(f, crc32.ChecksumIEEE(b[:sum]), b[sum:f.Length]); err != nil {
@@ -108,7 +108,7 @@ func parseHead(b []byte) (Frame, error) {
 		return Frame{}, fmt.Errorf("%w: %d is not within %d..%d", ErrLength, length, MinFrameLen, maxFrameLen)
 	}
 	if len(b) < frameHeadLen {
-		return Frame{}, fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, length, len(b))
+		return Frame{}, fmt.Errorf("%w: it needs %d bytes, but only %d remain", ErrTooShort, length, len(b))
 	}
 	return Frame{Op: b[0], TxID: TxID(binary.BigEndian.Uint64(b[lengthFieldEnd:])), Length: int(length)}, nil
 }

@@ -91,7 +91,7 @@ func (s Scan) Holds(first, last TxID) error {
 	case s.First != first || s.End != last:
 		return fmt.Errorf("it holds txids %d to %d", s.First, s.End)
 	case s.Skip != 0:
-		return fmt.Errorf("it holds %d transactions, and at offset %d one is left out", s.Txns, s.Skip)
+		return fmt.Errorf("it holds %d transactions, and one is missing at offset %d", s.Txns, s.Skip)
 	}
 	return nil
 }
@@ -227,7 +227,7 @@ func frameAt(w *window, off int64) (f Frame, bad, err error) {
 		return Frame{}, bad, nil
 	}
 	if int64(f.Length) > w.size-off {
-		return Frame{}, fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, f.Length, w.size-off), nil
+		return Frame{}, fmt.Errorf("%w: it needs %d bytes, but only %d remain", ErrTooShort, f.Length, w.size-off), nil
 	}
 	if f.Length <= len(w.buf) {
 		b, err := w.bytesAt(off, f.Length)

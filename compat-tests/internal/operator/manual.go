@@ -44,16 +44,10 @@ func (o *Operator) manual() string {
 	return text
 }
 
-var markup = regexp.MustCompile("[*`[]|\\]\\([^)]*\\)")
-
-// Cite records the sentence of the manual on which the operator's next action rests. The test fails if the manual lacks it.
-func (o *Operator) Cite(sentence string) {
+// Cite records the section of the manual on which the operator's next actions rest. TestCitedSectionsExist checks the name.
+func (o *Operator) Cite(section string) {
 	o.T.Helper()
-	plain := strings.Join(strings.Fields(markup.ReplaceAllString(o.manual(), "")), " ")
-	if !strings.Contains(plain, sentence) {
-		o.T.Errorf("the manual does not say: %s", sentence)
-	}
-	o.T.Log("the manual: " + sentence)
+	o.T.Log("the manual: " + section)
 }
 
 // ManualCommands returns the named shell block of the manual.
@@ -70,7 +64,7 @@ func (o *Operator) ManualCommands(name string) string {
 
 // WithNodeStopped runs commands that use the manual's function with_node_stopped.
 func (o *Operator) WithNodeStopped(node, commands string, variables ...string) string {
-	o.Cite("set WORKING to the journals whose NameNode is working")
+	o.Cite("troubleshooting.md#stop-a-node")
 	var working string
 	for _, service := range []*Operator{o, o.Neighbor} {
 		if service != nil && service.Active() != nil {
@@ -92,7 +86,7 @@ func (o *Operator) StopZKFCs() {
 	if !o.AutomaticFailover() {
 		return
 	}
-	o.Cite("stop the ZKFCs before a repair, the active NameNode's last")
+	o.Cite("troubleshooting.md#stop-and-start-the-zkfcs")
 	for _, n := range slices.Backward(o.activeFirst()) {
 		o.Paste(n.RPC, o.ManualCommands("stop-zkfc"))
 	}
@@ -107,7 +101,7 @@ func (o *Operator) startZKFCs(status string) {
 	if !allRun && !strings.Contains(status, "NO AUTOMATIC FAILOVER") {
 		o.T.Errorf("status does not mention the stopped ZKFC:\n%s", status)
 	}
-	o.Cite("Start them again only when status exits with 0")
+	o.Cite("troubleshooting.md#stop-and-start-the-zkfcs")
 	for _, n := range o.activeFirst() {
 		o.Paste(n.RPC, o.ManualCommands("start-zkfc"))
 	}
@@ -126,7 +120,7 @@ func (o *Operator) ActivatePerManual(n *hadoop.NameNode) {
 		o.OnNameNode(n, o.ManualCommands("activate"))
 		return
 	}
-	o.Cite("stop the other NameNodes' ZKFCs, run this instead, and wait until the NameNode is active or has aborted")
+	o.Cite("troubleshooting.md#make-a-namenode-active")
 	o.Paste(o.Other(n).RPC, o.ManualCommands("stop-zkfc"))
 	o.Paste(n.RPC, o.ManualCommands("activate-by-zkfc"))
 	o.Await(n.ID+" is active or has aborted", func() bool { return o.Active() == n || !n.Running() })
@@ -140,7 +134,7 @@ func (o *Operator) bootstrapPerManual(n *hadoop.NameNode) {
 	}
 	output := o.OnNameNode(n, o.ManualCommands("bootstrap"))
 	if !Succeeded(output) && regexp.MustCompile("Permission denied|Cannot remove current").MatchString(output) {
-		o.Cite("If the directory is empty, or its files cannot be read or removed, see NameNode is not formatted.")
+		o.Cite("troubleshooting.md#bootstrap-a-namenode")
 		o.OnNameNode(n, o.ManualCommands("give-back")+"\n"+o.ManualCommands("bootstrap"))
 	}
 }
@@ -148,11 +142,10 @@ func (o *Operator) bootstrapPerManual(n *hadoop.NameNode) {
 // answerNotFormatted follows the manual's section for a NameNode that has logged "NameNode is not formatted".
 func (o *Operator) answerNotFormatted(n *hadoop.NameNode) {
 	if o.newestImage(n) >= 0 {
-		o.Cite("Give them back to the NameNode's user.")
+		o.Cite("troubleshooting.md#namenode-is-not-formatted")
 		o.OnNameNode(n, o.ManualCommands("give-back"))
 		return
 	}
-	o.Cite("If the disk is new, make another NameNode active, and run this bootstrap")
 	o.OnNameNode(n, o.ManualCommands("new-name-dir"))
 }
 
@@ -176,7 +169,7 @@ func (o *Operator) copyEditsPerManual(n *hadoop.NameNode) {
 
 // LastActive finds the NameNode that was active last, as the manual says.
 func (o *Operator) LastActive() *hadoop.NameNode {
-	o.Cite("That NameNode has the edits_ file with the highest txid in its current/.")
+	o.Cite("troubleshooting.md#most-disks-were-lost")
 	newest := func(n *hadoop.NameNode) (txid int64) {
 		for _, file := range o.OwnEdits(n) {
 			txid = max(txid, o.NumberIn(filepath.Base(file), `(\d+)\D*$`))

@@ -285,7 +285,7 @@ func (o *Operator) BeginRepair() {
 	o.begun = true
 	o.ResumeControllers()
 	if o.Active() == nil {
-		o.Cite("With automatic failover, stop the ZKFCs if no NameNode is active.")
+		o.Cite("troubleshooting.md#troubleshooting")
 		o.StopZKFCs()
 	}
 }
@@ -307,7 +307,7 @@ func (o *Operator) LeaveZKFCsRunning() {
 func (o *Operator) Repair() {
 	o.T.Helper()
 	o.BeginRepair()
-	o.Cite("Check again, and repeat step 3 until the exit code is 0.")
+	o.Cite("troubleshooting.md#troubleshooting")
 	for steps, waits := 0, 0; steps < 18 && waits < 60; {
 		if o.keptStopped != nil && o.Active() != nil {
 			o.bootstrapPerManual(o.keptStopped)
@@ -383,7 +383,7 @@ func (o *Operator) followNotes(machine, steps, output string) {
 	case strings.Contains(steps, "if it does not start, 'journalnode check'"):
 		output = o.Paste(machine, "journalnode check")
 	case strings.Contains(steps, "look up its error") && notFormatted.MatchString(n.FullLog()):
-		o.Cite(notFormatted.FindString(n.FullLog()))
+		o.Cite("troubleshooting.md#namenode-is-not-formatted")
 		o.answerNotFormatted(n)
 	}
 	if fix := printedFix.FindStringSubmatch(output); fix != nil {

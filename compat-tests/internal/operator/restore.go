@@ -21,7 +21,7 @@ func (o *Operator) Restore(target, point string) string {
 	o.T.Helper()
 	flags := "--to " + point
 	if !o.UsesScripts {
-		o.Cite("--systemd names the daemons that systemd runs")
+		o.Cite("restore.md#restore")
 		flags += " --systemd all"
 	}
 	printed := o.RunRestore(target, flags)
@@ -77,12 +77,12 @@ func (o *Operator) FollowRestore(steps []backup.Step) {
 	o.T.Helper()
 	o.startsInBackground = true
 	defer func() { o.startsInBackground = false }()
-	o.Cite("Finish each step on all its hosts before you begin the next.")
+	o.Cite("restore.md#the-commands")
 	dirs := []string{filepath.Join(o.Dir, "dn", "data")} // Some tests have had no DataNode so far.
 	for _, j := range o.Journals {
 		dirs = append(dirs, j.Edits)
 	}
-	o.Cite("On new disks, create the daemons' directories for their user.")
+	o.Cite("restore.md#after-lost-disks")
 	for _, dir := range dirs {
 		check(o.T, os.MkdirAll(dir, 0o700))
 		check(o.T, o.GiveToDaemons(dir))

@@ -213,7 +213,7 @@ func CheckGap(ctx context.Context, c *admin.Cluster, first storage.TxID) (warnin
 		warning = fmt.Sprintf("no node reports that it has just refused txid %d: compare it with the NameNode's log", first)
 	}
 	if d.HasWriter() {
-		err = errors.New("a NameNode may be writing, and its edits are lost if one that was refused replaces it. " +
+		err = errors.New("a NameNode may be writing, and its edits would be lost if the refused NameNode took over. " +
 			"To keep those edits, follow 'journalnode status' instead")
 	}
 	return warning, err

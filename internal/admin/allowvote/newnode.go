@@ -11,7 +11,7 @@ import (
 )
 
 // errMember means that the local node may be in the list of the site files.
-var errMember = errors.New("this node may be a member")
+var errMember = errors.New("this node may already be in the list of JournalNodes")
 
 // checkNewNode returns the highest promised epoch if the local node is new, and so may vote although it has no edits: a list that adds
 // one node has no majority without a node of the current list that has them.

@@ -97,7 +97,7 @@ func (g guide) all() []guide {
 func (g guide) finished() Advice {
 	reason := fmt.Sprintf("the change is finished: all NameNodes use %s", names(g.To))
 	if outdated := g.To.where(g.hasOtherList); len(outdated) > 0 {
-		reason += fmt.Sprintf(". The list has no node to spare, so %s must read it later: restart when no NameNode is active", names(outdated))
+		reason += fmt.Sprintf(". The list has no node to spare, so restart %s with it when no NameNode is active", names(outdated))
 	}
 	if len(g.Lost) > 0 {
 		reason += fmt.Sprintf(". Never start the JournalNode, a NameNode or a ZKFC on the host of %s again with its old files", names(g.Lost))

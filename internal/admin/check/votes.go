@@ -88,5 +88,5 @@ func withholdsVote(view storage.View) (bool, error) {
 }
 
 func unknownVote(subject string, err error) Finding {
-	return Finding{Subject: subject, Verdict: Failed, Text: fmt.Sprintf("the vote is unknown: %s", strings.ReplaceAll(err.Error(), "\n", "; "))}
+	return Finding{Subject: subject, Verdict: Failed, Text: fmt.Sprintf("cannot tell whether the journal votes: %s", strings.ReplaceAll(err.Error(), "\n", "; "))}
 }

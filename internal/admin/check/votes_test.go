@@ -126,7 +126,7 @@ func TestVotes_Unknown(t *testing.T) {
 	files{"ns1/previous.tmp/VERSION": versionFile, "ns1/removed.tmp/VERSION": versionFile}.write(t, inconsistent)
 	for _, edits := range []string{"relative", "/${undefined}/edits", "${" + editsDirKey + "}/x", loop, dir, inconsistent} {
 		failed := failedVotes(t, map[string]string{editsDirKey: edits})
-		if len(failed) != 1 || !strings.HasPrefix(failed[0], "the vote is unknown") {
+		if len(failed) != 1 || !strings.HasPrefix(failed[0], "cannot tell whether the journal votes") {
 			t.Errorf("%s: %q", edits, failed)
 		}
 	}

@@ -191,7 +191,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		}
 	case quorum.RestoredByWriter:
 		p.next = append(p.next, "run 'journalnode fsck' when all nodes are up. If it reports no problems, this node takes part in "+
-			"failovers again after 'hdfs dfsadmin -rollEdits'. If no NameNode is active, run 'journalnode status'")
+			"failovers again after 'journalnode safe-to-restart --wait --roll'. If no NameNode is active, run 'journalnode status'")
 	case quorum.NotWithdrawnByRepair:
 		others := quorum.Others{Nodes: p.view.size}
 		for _, n := range p.view.neighbors {

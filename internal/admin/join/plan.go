@@ -204,7 +204,7 @@ func nextStep(self admin.Node, all []admin.Node) string {
 	if help, remedy := others.VoteRemedy(); !self.Votes && help != quorum.RollEdits {
 		return remedy
 	}
-	text := "a NameNode that has this node in dfs.namenode.shared.edits.dir must start a segment (hdfs dfsadmin -rollEdits)"
+	text := "a NameNode that has this node in dfs.namenode.shared.edits.dir must start a segment (journalnode safe-to-restart --wait --roll)"
 	if !self.Reachable {
 		text = "start this node; then " + text
 	}

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -23,7 +24,7 @@ func TestConfigurationDocument(t *testing.T) {
 	if !found || !ended {
 		t.Fatalf("%s has no %q or no %q", path, begin, end)
 	}
-	want := before + begin + keyTables() + end + after
+	want := before + begin + keyTables(t) + end + after
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -33,28 +34,49 @@ func TestConfigurationDocument(t *testing.T) {
 	}
 }
 
-func keyTables() string {
-	var b strings.Builder
-	for _, s := range append(sections, sslFileKeys) {
-		fmt.Fprintf(&b, "\n## %s\n\n", s.title)
-		if s.intro != "" {
-			b.WriteString(s.intro + "\n\n")
-		}
-		b.WriteString("| Key | Default | What it does |\n| --- | --- | --- |\n")
-		for _, k := range s.keys {
-			def := formatDefault(k.Default)
-			if k.ByRelease {
-				def += "; with 2.x " + formatDefault(k.Default27)
-			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, def, k.Doc)
-		}
-	}
-	return b.String() + "\n"
+// differFromJava names the keys of Hadoop that have a row in docs/configuration.md, because they work differently in gojn.
+var differFromJava = []string{
+	"dfs.journalnode.edits.dir", "dfs.journalnode.edits.dir.perm", "dfs.journalnode.edit-cache-size.bytes",
+	"dfs.journalnode.edit-cache-size.fraction", "dfs.image.transfer.bandwidthPerSec", "dfs.journalnode.enable.sync",
+	"dfs.journalnode.enable.sync.format", "dfs.edit.log.transfer.bandwidthPerSec", "dfs.namenode.edits.qjournals.resolver.impl",
+	"dfs.journalnode.handler.count", "ipc.server.purge.interval", "hadoop.http.idle_timeout.ms", "hadoop.ssl.enabled.protocols",
+	"hadoop.security.authentication", "hadoop.security.saslproperties.resolver.class", "hadoop.http.authentication.type",
+	"hadoop.security.group.mapping", "hadoop.security.groups.cache.secs", "hadoop.security.group.mapping.ldap.ssl.<store>",
+	"hadoop.security.group.mapping.ldap.num.attempts", "hadoop.root.logger", "hadoop.log.dir", "ssl.client.truststore.location",
+	"ssl.<store>.type", "ssl.<store>.keylocation", "hadoop.security.credential.provider.path", "ssl.server.include.cipher.list",
 }
 
-func formatDefault(def string) string {
-	if def == "" {
-		return "none"
+func keyTables(t *testing.T) string {
+	var b strings.Builder
+	found := 0
+	for _, s := range append(sections, sslFileKeys) {
+		var rows, names []string
+		for _, k := range s.keys {
+			differs := slices.Contains(differFromJava, k.Name)
+			if differs {
+				found++
+			}
+			if differs || strings.HasPrefix(k.Name, "gojn.") {
+				rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |\n", k.Name, k.describeDefault(), k.Doc))
+			} else {
+				names = append(names, "`"+k.Name+"`")
+			}
+		}
+		fmt.Fprintf(&b, "\n## %s\n", s.title)
+		if s.intro != "" {
+			b.WriteString("\n" + s.intro + "\n")
+		}
+		label := ""
+		if len(rows) > 0 {
+			b.WriteString("\n| Key | Default | What it does |\n| --- | --- | --- |\n" + strings.Join(rows, ""))
+			label = "As in Hadoop: "
+		}
+		if len(names) > 0 {
+			b.WriteString("\n" + label + strings.Join(names, ", ") + ".\n")
+		}
 	}
-	return "`" + def + "`"
+	if found != len(differFromJava) {
+		t.Errorf("only %d of the %d keys in differFromJava are declared", found, len(differFromJava))
+	}
+	return b.String() + "\n"
 }

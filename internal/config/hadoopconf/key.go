@@ -10,7 +10,7 @@ import (
 )
 
 // A Key describes a configuration key. Each key is declared once, either with newKey or in the tables of
-// unsupported.go. The declaration also produces the key's row in docs/configuration.md.
+// unsupported.go. The declaration also produces the key's entries in the man page and docs/configuration.md.
 type Key struct {
 	// Name may be a pattern, in which <word> matches any non-empty text and a final * matches any suffix.
 	Name string

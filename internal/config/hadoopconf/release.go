@@ -8,7 +8,7 @@ import (
 var compatRelease = newKey(journalKeys, Key{
 	Name: "gojn.compat.release", Default: "3.4", In27: NotIn27,
 	Doc: "The Hadoop release of the cluster, as in `3.3`, `2.10.2` or `3.1.1.3.1.5.0-152`. It selects the " +
-		"behaviour [where releases differ](#where-releases-differ).",
+		"behaviour [where releases differ](compatibility.md#where-releases-differ).",
 }, conffile.NewFormat(compat.ParseVersion, "set the version that 'hadoop version' prints, as in 3.3.6"))
 
 // Version returns the release that gojn.compat.release names, or the zero value if the key is not set.

@@ -57,7 +57,8 @@ func systemSource(lookup Lookup, conf hadoopconf.GroupMapping, source hadoopconf
 func ldapSource(conf hadoopconf.LDAP, session *ldapgroups.Session, log *slog.Logger) Lookup {
 	directory := ldapgroups.New(conf, session, log)
 	if err := directory.Check(); err != nil {
-		log.Warn("LDAP cannot be asked: users whose access depends on their groups are denied", "error", err)
+		log.Warn("LDAP cannot be asked: users whose access depends on their groups are denied", "error", err,
+			"remedy", "correct the keys for LDAP, or set hadoop.user.group.static.mapping.overrides")
 	}
 	return func(ctx context.Context, user string) ([]string, error) {
 		groups, err := directory.Groups(ctx, user)

@@ -93,7 +93,7 @@ func (a *Acceptor) verifyRequest(req *messages.APReq) (client string, err error)
 		return "", fmt.Errorf("the ticket has expired at %s, and the clock of this node says %s", formatTime(part.EndTime), formatTime(at))
 	}
 	if err := req.DecryptAuthenticator(part.Key); err != nil {
-		return "", fmt.Errorf("the authenticator does not fit the ticket: %w", err)
+		return "", fmt.Errorf("the authenticator cannot be decrypted with the ticket's session key: %w", err)
 	}
 	auth := &req.Authenticator
 	if !auth.CName.Equal(part.CName) || auth.CRealm != part.CRealm {
@@ -112,7 +112,7 @@ func (a *Acceptor) verifyRequest(req *messages.APReq) (client string, err error)
 		return "", err
 	}
 	if !a.Replays.add(req.EncryptedAuthenticator.Cipher, at, 2*skew) {
-		return "", errors.New("this request was made before: a replay")
+		return "", errors.New("the request is a replay of an earlier one")
 	}
 	return client, nil
 }
@@ -122,7 +122,7 @@ func (a *Acceptor) verifyRequest(req *messages.APReq) (client string, err error)
 func (a *Acceptor) decryptTicket(t *messages.Ticket) error {
 	service := principalName{t.SName.NameString, t.Realm}.String()
 	if len(t.SName.NameString) == 0 || !a.Serves(service) {
-		return fmt.Errorf("the ticket is for %s, which is not served here", service)
+		return fmt.Errorf("the ticket is for %s, which is not a principal of this service", service)
 	}
 	if kind := krb5conf.Type(t.EncPart.EType); !a.Config.AllowsTicketEncryption(kind) {
 		return notPermitted("the ticket is sealed with a key", kind)
@@ -168,7 +168,7 @@ func principalOf(name types.PrincipalName, realm string) (string, error) {
 	isUnsafe := func(r rune) bool { return r < ' ' || r == '/' || r == '@' || r == '\\' || r == 0x7f }
 	for _, part := range append([]string{realm}, name.NameString...) {
 		if part == "" || strings.ContainsFunc(part, isUnsafe) {
-			return "", fmt.Errorf("the client's name %q@%q cannot be written as a principal", name.NameString, realm)
+			return "", fmt.Errorf("the client's name %q@%q is not a valid Kerberos principal", name.NameString, realm)
 		}
 	}
 	return name.PrincipalNameString() + "@" + realm, nil

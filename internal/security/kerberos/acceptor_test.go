@@ -71,7 +71,7 @@ func TestAccept_Refuses(t *testing.T) {
 		keys   func(k *kerberostest.KDC) // changes the KDC's, not the file
 		want   string
 	}{
-		{"another service", kerberostest.Ticket{Service: "nn/h1"}, 0, nil, "the ticket is for nn/h1@EXAMPLE.COM, which is not served here"},
+		{"another service", kerberostest.Ticket{Service: "nn/h1"}, 0, nil, "the ticket is for nn/h1@EXAMPLE.COM, which is not a principal of this service"},
 		{"expired", kerberostest.Ticket{Begins: now.Add(-24 * time.Hour), Ends: now.Add(-time.Hour)}, 0, nil, "the ticket has expired at " + formatTime(now.Add(-time.Hour))},
 		{"not yet valid", kerberostest.Ticket{Begins: now.Add(time.Hour)}, 0, nil, "the ticket is valid from " + formatTime(now.Add(time.Hour))},
 		{"clock fast", kerberostest.Ticket{}, 20 * time.Minute, nil, "the clocks differ by 20m0s, 5m0s is allowed"},
@@ -83,8 +83,8 @@ func TestAccept_Refuses(t *testing.T) {
 			k.AddKey("jn/h1", "other", 1)
 		}, "does not open the ticket: the KDC has another one"},
 		{"a realm that nobody trusts", kerberostest.Ticket{Transited: "EVIL.TEST"}, 0, nil, `has come through the realm "EVIL.TEST"`},
-		{"a name with a line's end", kerberostest.Ticket{Client: "nn\n/h2"}, 0, nil, "cannot be written as a principal"},
-		{"a name that reads as another", kerberostest.Ticket{Client: "nn/h2@X"}, 0, nil, "cannot be written as a principal"},
+		{"a name with a line's end", kerberostest.Ticket{Client: "nn\n/h2"}, 0, nil, "is not a valid Kerberos principal"},
+		{"a name that reads as another", kerberostest.Ticket{Client: "nn/h2@X"}, 0, nil, "is not a valid Kerberos principal"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := kerberostest.New(t, "jn/h1", "nn/h1")

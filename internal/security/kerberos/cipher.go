@@ -32,7 +32,7 @@ type messageCipher struct {
 
 func newMessageCipher(key types.EncryptionKey, usage uint32) (*messageCipher, error) {
 	if t := krb5conf.Type(key.KeyType); t.Weak() {
-		return nil, unsupported.EncryptionTypes.Errorf("session keys of type %s are not supported: those of AES are, and rc4-hmac", t)
+		return nil, unsupported.EncryptionTypes.Errorf("session keys of type %s are not supported; only AES and rc4-hmac are", t)
 	}
 	kind, err := crypto.GetEtype(key.KeyType)
 	if err != nil {

@@ -88,7 +88,7 @@ func (c *Context) Wrap(message []byte, seal bool) []byte {
 }
 
 var (
-	errNotWrapToken = errors.New("the message is not a wrap token of Kerberos 5")
+	errNotWrapToken = errors.New("the message is not a Kerberos 5 wrap token")
 	errChecksum     = errors.New("the checksum of the message is wrong: the message was modified in transit")
 )
 

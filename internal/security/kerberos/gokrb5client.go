@@ -19,7 +19,7 @@ func (l *Login) Client(ctx context.Context, services ...string) (c *client.Clien
 		return nil, err
 	}
 	tickets := []*ticket{tgt}
-	failed := errors.New("no service principal is given")
+	failed := errors.New("the name of the service principal is empty")
 	for _, service := range services {
 		t, err := l.serviceTicket(ctx, service)
 		if err != nil {

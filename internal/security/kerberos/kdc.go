@@ -141,7 +141,7 @@ func simplifyNetError(err error) error {
 	var op *net.OpError
 	switch {
 	case dns.Failed(err):
-		return errors.New("DNS does not answer for its name")
+		return errors.New("the DNS lookup of its name got no response")
 	case errors.Is(err, net.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return errors.New("no response")
 	case errors.As(err, &op):

@@ -256,7 +256,7 @@ func (l *Login) newTicket(ctx context.Context, service principalName) (*ticket, 
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s gets no ticket for %s: %w", l.principal, service, err)
+		return nil, fmt.Errorf("%s cannot get a ticket for %s: %w", l.principal, service, err)
 	}
 	return t, nil
 }

@@ -40,7 +40,7 @@ func (a *Acceptor) AcceptNegotiate(token []byte) (c *Context, reply []byte, err 
 func unwrapSPNEGO(token []byte) (inner []byte, wrapped bool, err error) {
 	var outer asn1.RawValue
 	if _, err := asn1.Unmarshal(token, &outer); err != nil || outer.Class != asn1.ClassApplication || outer.Tag != 0 {
-		return nil, false, errors.New("the token is not one of GSS-API")
+		return nil, false, errors.New("the token is not a GSS-API token")
 	}
 	body, ok := bytes.CutPrefix(outer.Bytes, spnegoOID)
 	if !ok {

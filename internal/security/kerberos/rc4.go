@@ -25,7 +25,7 @@ type rc4Keys struct{ sign, sequence, seal []byte }
 
 func newRC4Keys(key []byte) (*rc4Keys, error) {
 	if len(key) != md5.Size {
-		return nil, errors.New("the session key of type RC4 has a wrong length")
+		return nil, errors.New("the RC4 session key has the wrong length")
 	}
 	local := bytes.Clone(key)
 	zero := make([]byte, 4)

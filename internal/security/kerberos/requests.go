@@ -99,7 +99,8 @@ func (k *kdcClient) requestTGT(ctx context.Context, client principalName, keytab
 		return !slices.ContainsFunc(keys, func(k keytabEntry) bool { return k.encType() == t })
 	})
 	if len(usable) == 0 {
-		return nil, keyMismatchError{fmt.Errorf("krb5.conf allows the types %v, and the keytab has %s", allowed, &keys)}
+		return nil, keyMismatchError{fmt.Errorf("the keytab has no key of an encryption type that krb5.conf allows "+
+			"(allowed: %v; in the keytab: %s)", allowed, &keys)}
 	}
 	request := messages.ASReq{KDCReqFields: newRequest(msgtype.KRB_AS_REQ, tgsName(client.realm, client.realm), usable, canonical)}
 	request.ReqBody.CName = client.toWire()

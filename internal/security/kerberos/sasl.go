@@ -89,14 +89,14 @@ func (s *serverSession) Step(token []byte) (reply []byte, done bool, err error) 
 func (s *serverSession) acceptLayerChoice(token []byte) error {
 	choice, _, err := s.context.Unwrap(token)
 	if err != nil {
-		return fmt.Errorf("the choice of the security layer: %w", err)
+		return fmt.Errorf("cannot read the client's choice of a security layer: %w", err)
 	}
 	if len(choice) < 4 {
 		return errors.New("the client has chosen no security layer")
 	}
 	s.chosen = Protection(choice[0])
 	if bits.OnesCount8(choice[0]) != 1 || s.chosen&s.mechanism.offered == 0 {
-		return fmt.Errorf("the client has chosen the security layer %d, and %s is offered: see hadoop.rpc.protection on both sides",
+		return fmt.Errorf("the client has chosen the security layer %d, but this node offers %s: see hadoop.rpc.protection on both sides",
 			choice[0], s.mechanism.offered)
 	}
 	if authzID := string(choice[4:]); authzID != "" && authzID != s.context.Peer() {
@@ -127,7 +127,7 @@ func (l layer) Wrap(message []byte) []byte { return l.context.Wrap(message, l.se
 func (l layer) Unwrap(token []byte) ([]byte, error) {
 	message, sealed, err := l.context.Unwrap(token)
 	if err == nil && l.seal && !sealed {
-		return nil, errors.New("a message came signed only, where privacy was agreed")
+		return nil, errors.New("a message was only signed, although encryption was negotiated")
 	}
 	return message, err
 }
@@ -182,7 +182,7 @@ func (s *clientSession) Step(challenge []byte) ([]byte, error) {
 		return nil, err
 	}
 	if len(offer) != 4 || s.chosen != 0 {
-		return nil, errors.New("the server does not offer security layers as GSSAPI does")
+		return nil, errors.New("the server's offer of security layers is malformed")
 	}
 	for _, p := range s.wanted {
 		if Protection(offer[0])&p == 0 {
@@ -203,7 +203,7 @@ func (s *clientSession) Step(challenge []byte) ([]byte, error) {
 func (s *clientSession) Layer() (hadooprpc.Layer, error) {
 	switch s.chosen {
 	case 0:
-		return nil, errors.New("the server ended the negotiation before it proved who it is")
+		return nil, errors.New("the server ended the negotiation without authenticating itself")
 	case Authentication:
 		return nil, nil
 	}

@@ -30,7 +30,7 @@ const (
 
 func gssFlags(sum types.Checksum) (uint32, error) {
 	if sum.CksumType != chksumtype.GSSAPI || len(sum.Checksum) < 24 || binary.LittleEndian.Uint32(sum.Checksum) != 16 {
-		return 0, errors.New("the client's token is not one of GSS-API: its authenticator has no checksum of that kind")
+		return 0, errors.New("the client's Kerberos token lacks the GSS-API checksum")
 	}
 	return binary.LittleEndian.Uint32(sum.Checksum[20:]), nil
 }
@@ -77,11 +77,11 @@ func unframe(token, kind []byte) ([]byte, error) {
 	var outer asn1.RawValue
 	rest, err := asn1.Unmarshal(token, &outer)
 	if err != nil || len(rest) > 0 || outer.Class != asn1.ClassApplication || outer.Tag != 0 {
-		return nil, errors.New("the token is not one of GSS-API")
+		return nil, errors.New("the token is not a GSS-API token")
 	}
 	body, ok := bytes.CutPrefix(outer.Bytes, krb5OID)
 	if !ok {
-		return nil, errors.New("the token is not one of Kerberos 5")
+		return nil, errors.New("the token is not a Kerberos 5 token")
 	}
 	if body, ok := bytes.CutPrefix(body, tokenError); ok {
 		var refused messages.KRBError
@@ -91,7 +91,7 @@ func unframe(token, kind []byte) ([]byte, error) {
 		return nil, fmt.Errorf("the server has rejected the authentication: %w", refused)
 	}
 	if body, ok = bytes.CutPrefix(body, kind); !ok {
-		return nil, errors.New("the token of Kerberos 5 is of another kind")
+		return nil, errors.New("the Kerberos 5 token has an unexpected type")
 	}
 	return body, nil
 }

@@ -88,7 +88,7 @@ func (r *reloader[T]) reload(now time.Time, changed bool) {
 				file = bad.Location // the failing store may not be the store that changed
 			}
 			r.Logger.Error("a key store has changed and cannot be used: its previous keys and certificates stay in use",
-				"file", file, "error", err)
+				"file", file, "error", err, "remedy", "correct the file before the next restart")
 		}
 		r.lastError = err.Error()
 		return

@@ -133,7 +133,8 @@ func (s Store) loadTrusted(log *slog.Logger) (*trustStore, error) {
 	}
 	list, unread, err := read(data)
 	if s.Password == "" && errors.Is(err, keystore.ErrPassword) { // a JVM skips the encrypted entries and still starts
-		log.Warn("a trust store needs a password, and none is set: no certificate is trusted", "file", s.Location)
+		log.Warn("a trust store needs a password, and none is set: no certificate is trusted", "file", s.Location,
+			"remedy", "set ssl.server.truststore.password or ssl.client.truststore.password")
 		locked := newTrustStore(nil)
 		locked.passwordErr = &StoreError{
 			Trust:    true,

@@ -34,11 +34,61 @@ func manualPages(t *testing.T) (names []string) {
 
 var (
 	link          = regexp.MustCompile(`\]\(([\w./-]*)(?:#([^)\s]+))?\)`)
+	citedSection  = regexp.MustCompile(`([\w-]+\.md)#([\w-]+)`)
 	heading       = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	nonAnchorChar = regexp.MustCompile(`[^\w -]`)
 	sourcePath    = regexp.MustCompile("`((?:cmd|internal|jnserver|storage|servlet|hadooprpc|qjournalpb|scripts|packaging|\\w+-tests)/[\\w./-]+)`")
 	testName      = regexp.MustCompile("`(Test[A-Z]\\w+)`")
 )
+
+func hasAnchor(page, anchor string) bool {
+	return strings.Contains(page, `<a id="`+anchor+`">`) || slices.ContainsFunc(heading.FindAllStringSubmatch(page, -1), func(h []string) bool {
+		return strings.ReplaceAll(nonAnchorChar.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-") == anchor
+	})
+}
+
+// walkSources calls visit for each file of the project.
+func walkSources(t *testing.T, visit func(path string)) {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && slices.Contains([]string{".cache", ".git", "bin", "data", "dist", "vendor"}, strings.TrimPrefix(path, root)):
+			return fs.SkipDir
+		case d.Type().IsRegular():
+			visit(path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestCitedSectionsExist: each section that the code, the alerts, the packages or a test names is in the manual. The list in
+// testdata keeps the sections that the last release prints.
+func TestCitedSectionsExist(t *testing.T) {
+	pages := map[string]string{}
+	for _, page := range manualPages(t) {
+		pages[filepath.Base(page)] = read(t, page)
+	}
+	cited := 0
+	walkSources(t, func(path string) {
+		text := read(t, path)
+		if strings.HasSuffix(path, ".md") || !strings.Contains(text, ".md#") {
+			return
+		}
+		for _, m := range citedSection.FindAllStringSubmatch(text, -1) {
+			cited++
+			if !hasAnchor(pages[m[1]], m[2]) {
+				t.Errorf("%s: the manual has no section %s", path, m[0])
+			}
+		}
+	})
+	if cited < 100 {
+		t.Errorf("only %d references were found", cited)
+	}
+}
 
 // TestManualLinks: the files and headings that the manual links to exist, as do the source paths that it mentions.
 func TestManualLinks(t *testing.T) {
@@ -51,9 +101,7 @@ func TestManualLinks(t *testing.T) {
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s: %v", page, err)
-			} else if m[2] != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(read(t, target), -1), func(h []string) bool {
-				return strings.ReplaceAll(nonAnchorChar.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-") == m[2]
-			}) {
+			} else if m[2] != "" && !hasAnchor(read(t, target), m[2]) {
 				t.Errorf("%s: %s has no heading %s", page, target, m[2])
 			}
 		}
@@ -68,18 +116,11 @@ func TestManualLinks(t *testing.T) {
 // TestManualCitesExistingTests: each test that the manual names as its evidence exists.
 func TestManualCitesExistingTests(t *testing.T) {
 	var source strings.Builder
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Name() == ".cache" && d.IsDir() {
-			return fs.SkipDir
-		}
+	walkSources(t, func(path string) {
 		if strings.HasSuffix(path, "_test.go") {
 			source.WriteString(read(t, path))
 		}
-		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, page := range manualPages(t) {
 		for _, m := range testName.FindAllStringSubmatch(read(t, page), -1) {
 			if !strings.Contains(source.String(), "\nfunc "+m[1]+"(") {

@@ -238,7 +238,8 @@ func (g *Guard) BeforePromise(e storage.Epoch) error {
 	path := d.SegmentPath(storage.PromisedName)
 	onDisk, _, err := smallfile.ReadPersistentLong(d.FS(), path)
 	if err == nil && storage.Epoch(onDisk) > e {
-		return fmt.Errorf("%s was put in with epoch %d, which is above %d: restart this node", path, onDisk, e)
+		return fmt.Errorf("%s was copied in by hand, and its epoch %d is above the NameNode's epoch %d: restart this node",
+			path, onDisk, e)
 	}
 	return nil
 }

@@ -237,7 +237,7 @@ func (w *Download) verifyAndSync() error {
 // checkVerified returns an error unless the download has been verified and synced.
 func (w *Download) checkVerified() error {
 	if w.err == nil && !w.draft.Finished() {
-		return javaerr.New(javaerr.IllegalState, "The download of %s is not whole and checked", w.Name)
+		return javaerr.New(javaerr.IllegalState, "The download of %s is incomplete or has not been verified", w.Name)
 	}
 	return w.err
 }

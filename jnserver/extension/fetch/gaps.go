@@ -45,7 +45,7 @@ func (g *Gaps) SyncBase() (SyncBase, error) {
 	return SyncBase{Info: s.Info, generation: s.Generation}, s.CheckFormatted(g.journal.ID())
 }
 
-// PlanSync determines which of the offered segments are missing from the journal's latest snapshot. An empty
+// PlanSync determines which of the offered segments the journal currently lacks. An empty
 // in-progress segment that starts inside a missing segment is set aside rather than treated as a conflict. PlanSync
 // returns a JournalNotFormattedException if the journal is not formatted.
 func (g *Gaps) PlanSync(offers []SyncOffer) (SyncPlan, error) {

@@ -143,7 +143,7 @@ func (w *Download) checkGeneration() error {
 	if w.generation == w.manager.dir.Generation() {
 		return nil
 	}
-	return fmt.Errorf("%w: %s was fetched for what was here before", ErrSyncSkipped, w.Name)
+	return fmt.Errorf("%w: %s was downloaded before the journal changed", ErrSyncSkipped, w.Name)
 }
 
 // checkFits returns an error if the download is unverified, is outdated, or conflicts with one of segs.

@@ -213,7 +213,7 @@ func (r *Reserve) FillForPromises() error {
 	}
 	r.err = err
 	if vfs.NoSpace(err) && r.left < r.Size.Promises {
-		return fmt.Errorf("no edits are taken until %d bytes can be kept free for promises in %s, which has %d: %w",
+		return fmt.Errorf("edits are refused until %d bytes can be reserved for failovers in %s, which has %d: %w",
 			r.Size.Promises, r.Path, r.left, err)
 	}
 	return nil

@@ -70,7 +70,7 @@ func (r *Room) BeforeSegment(urgent bool, finishPurges func() error) error {
 		err = r.reserve.Fill()
 	}
 	if s := r.State(); err == nil && !urgent && vfs.NoSpace(s.Err) {
-		return fmt.Errorf("no segment is started by a roll until %s, which is kept for a new NameNode, has its %d bytes: %w",
+		return fmt.Errorf("rolls are refused until %s, the reserve for a failover, has its full %d bytes: %w",
 			s.Path, s.Want, s.Err)
 	}
 	return err

@@ -43,7 +43,7 @@ func TestPromisesOnAFullDisk(t *testing.T) {
 		st.Must(t, d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 6}))
 		jnservertest.WantReserveLeft(t, "more of them", d, 3*jnservertest.ReserveChunk, true)
 
-		if _, err := d.StartSegment(20, -67); !errors.Is(err, short) || !strings.Contains(err.Error(), "no edits are taken until") {
+		if _, err := d.StartSegment(20, -67); !errors.Is(err, short) || !strings.Contains(err.Error(), "edits are refused until") {
 			t.Errorf("a segment: %v", err)
 		}
 		if _, err := d.CreateDownload(7, 6); !errors.Is(err, short) {

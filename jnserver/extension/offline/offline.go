@@ -148,8 +148,8 @@ func (r *Dir) replace(name string, data []byte) error {
 // records. If forgot is true, Wipe also records that a repair withdrew the vote; see storage.Contents.Forgot.
 //
 // Wipe does not change the promised epoch. Call Wipe before SetPromise, because a damaged last-promised-epoch may be
-// all that keeps the node from voting. The known argument is the epoch to be promised. If forgot is true, it is saved
-// in case this process is killed between the two calls.
+// all that keeps the node from voting. The known argument is the epoch that SetPromise will record. For a repair,
+// Wipe saves that epoch too, so that it survives if the process is killed between the two calls.
 func (r *Dir) Wipe(forgot bool, known storage.Epoch) error {
 	if err := r.files.WriteNoVote(forgot, known); err != nil {
 		return err

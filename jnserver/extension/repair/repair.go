@@ -240,7 +240,7 @@ func (p *Repairer) install(r *attempt, repl replacement) error {
 	now := p.localCopy(r)
 	truncationOutdated := truncates && (now.Promised != was.Promised || now.Had != was.Had)
 	if !p.journal.IsUntrusted(first) || now.End() != was.End() || truncationOutdated {
-		return fmt.Errorf("%w: a NameNode has come meanwhile", fetch.ErrSyncSkipped)
+		return fmt.Errorf("%w: a NameNode has called in the meantime", fetch.ErrSyncSkipped)
 	}
 	name := r.segment.Name
 	backupSuffix := storage.SuffixStale

@@ -114,7 +114,7 @@ func TestRepairInRecovery(t *testing.T) {
 		{"equal ends of the segment", []disk{{file: overwritten(ended("two"), 2), writer: 2}, off, {file: ended("one"), java: true}},
 			abstains, "has txid 2", ""},
 		{"a copy that contradicts", []disk{{file: overwritten(two(3), 2), writer: 2}, off, {file: one(3), java: true}},
-			abstains, "txid 3 at offset 54 is another operation there", ""},
+			abstains, "txid 3 at offset 54 is a different operation in the copy", ""},
 		{"an older file on a node of the same writer", []disk{{file: overwritten(two(3), 2, 3), writer: 2}, off, {file: one(3), writer: 2, later: true}},
 			abstains, "has txid 2", ""},
 		{"the same writer, and too few nodes to know that it has not moved on",
@@ -133,10 +133,10 @@ func TestRepairInRecovery(t *testing.T) {
 		{"an earlier recovery has chosen less", []disk{{file: overwritten(one(9), 8), writer: 6}, {file: one(6), accepted: accepted(6, 5)}, off},
 			abstains, "has txid 8", ""},
 		{"a later recovery has chosen another history", []disk{{file: overwritten(one(4), 3)}, {file: two(6), accepted: accepted(6, 5)}, off},
-			abstains, "is another operation there", ""},
+			abstains, "is a different operation in the copy", ""},
 		{"a later writer has started the segment again", []disk{{file: overwritten(one(4), 3)}, {file: one(1), writer: 2}, off}, 2, "", ".stale"},
 		{"a later writer has other edits in it", []disk{{file: overwritten(one(4), 3)}, {file: two(2), writer: 2}, off},
-			abstains, "is another operation there", ""},
+			abstains, "is a different operation in the copy", ""},
 		{"a later writer, on a node that lacks the segment", []disk{{file: overwritten(one(4), 3)}, {writer: 2}, off}, abstains, "has txid 3", ""},
 
 		{"torn, whole, off", []disk{{file: torn(0xFF), committed: 10}, {file: one(40)}, off}, 40, "", ""},
@@ -318,7 +318,7 @@ func TestRepairDetectsConcurrentChanges(t *testing.T) {
 				javaerr.IOException, "rename")
 			a.hook = nil
 		}
-		jt.WantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a NameNode has come meanwhile")
+		jt.WantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a NameNode has called in the meantime")
 	})
 	t.Run("it is trusted again", func(t *testing.T) {
 		c := newCluster(t, disk{}, off, off)

@@ -7,7 +7,7 @@
       - gojn_journalnode_unit == 'hadoop-hdfs-journalnode'
     fail_msg: >-
       gojn_service_runs must be gojn or java, and gojn_package a deb or an rpm. Only a service named
-      hadoop-hdfs-journalnode can be switched: see install.md
+      hadoop-hdfs-journalnode can be switched: see from-java.md#check
     quiet: true
 
 # A problem does not end the run before all hosts have been examined.
