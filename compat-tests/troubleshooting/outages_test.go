@@ -163,11 +163,15 @@ var outages = []outage{
 }
 
 // TestTroubleshooting: for each outage in docs/troubleshooting.md, the NameNode's log and status match the page, and
-// following the advice of status recovers every acknowledged edit.
-func TestTroubleshooting(t *testing.T) {
+// following the advice of status recovers every acknowledged edit. Two clusters share the outages, to halve the time.
+func TestTroubleshooting(t *testing.T) { runOutages(t, outages[:len(outages)/2]) }
+
+func TestTroubleshooting_SecondHalf(t *testing.T) { runOutages(t, outages[len(outages)/2:]) }
+
+func runOutages(t *testing.T, list []outage) {
 	operator.OnSites(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := newOperator(t, ctx, site)
-		for _, n := range outages {
+		for _, n := range list {
 			down := false // Stop after a fatal failure, because each outage needs a healthy cluster.
 			if t.Run(n.name, func(t *testing.T) { o.T, down = t, true; runOutage(o, n); down = false }); down {
 				return
