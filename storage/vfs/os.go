@@ -129,7 +129,9 @@ func (f osFile) Sync() error {
 }
 
 func (f osFile) SyncData() error {
-	return f.control("fdatasync", func(fd int) error { return callSync(unix.SYS_FDATASYNC, fd) })
+	return dataSyncs.run(func() error {
+		return f.control("fdatasync", func(fd int) error { return callSync(unix.SYS_FDATASYNC, fd) })
+	})
 }
 
 func (f osFile) Lock() error {
