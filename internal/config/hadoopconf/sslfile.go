@@ -40,7 +40,7 @@ var (
 	storeLocation = typedKey[string]{Key{Name: "ssl.<store>.location"}, conffile.Text}
 	storeType     = newKey(sslFileKeys, Key{
 		Name: "ssl.<store>.type", Default: "jks",
-		Doc: "For each of these four: `jks`, `jceks` or `pkcs12`, which are detected from the file; or `pem`, which " +
+		Doc: "The type of a store: `jks`, `jceks` or `pkcs12`, which are detected from the file; or `pem`, which " +
 			"only gojn supports. Others, such as `bcfks`, are not supported.",
 	}, conffile.Text)
 	storePassword = newKey(sslFileKeys, Key{

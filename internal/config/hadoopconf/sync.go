@@ -66,7 +66,7 @@ var (
 	}, conffile.Milliseconds)
 	syncBandwidth = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.edit.log.transfer.bandwidthPerSec", Default: "0", File: HDFSDefault, In27: NotIn27, ReadLater: true,
-		Doc: "Total bandwidth limit of these downloads, in bytes per second. 0 or less: no limit.",
+		Doc: "Bandwidth limit of all downloads of missing segments together, in bytes per second. 0 or less: no limit.",
 	}, conffile.BytesPerSecond)
 
 	sharedEditsDir = newKey(cacheAndSyncKeys, Key{
@@ -94,8 +94,8 @@ var (
 	}, conffile.Boolean)
 	resolver = newKey(cacheAndSyncKeys, Key{
 		Name: "dfs.namenode.edits.qjournals.resolver.impl", File: HDFSDefault, In27: NotIn27,
-		Doc: "The class that resolves them. With any except `" + DNSResolver + "` the other nodes are unknown, with " +
-			"a warning.",
+		Doc: "The class that resolves the JournalNodes' names. With any except `" + DNSResolver + "` the other nodes are " +
+			"unknown, with a warning.",
 	}, conffile.Text)
 )
 
