@@ -114,7 +114,7 @@ var plantedFaults = []plantedFault{
 	{"the scrub finds nothing", bySeed(172), []string{
 		"jnserver/extension/inspect/scrub.go", "pace); damage != nil« && !FAULT» {"}},
 	{"a segment that was sent is not read again", bySeed(103), []string{
-		"jnserver/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
+		"jnserver/journal/read.go", "if !match.InProgress« && !FAULT» {\n\t\tj.add.Served"}},
 
 	// Who counts in a recovery
 	{"a segment that could not be repaired counts in a recovery", inWorld("two-recoveries", "g?- gg- g--"), []string{
