@@ -73,7 +73,9 @@ func TestRestore_Steps(t *testing.T) {
 		}
 		if site.Install.Release.Version == hadoop.Hadoop342.Version {
 			o.Cite("restore.md#the-commands")
-			o.FollowRestore(steps[:len(steps)-2])
+			// The first attempt ends before the DataNode starts, since a repeated step would not stop it again.
+			fileCheck := slices.IndexFunc(steps, func(s backup.Step) bool { return strings.HasPrefix(s.What, "CHECK THAT") })
+			o.FollowRestore(steps[:fileCheck+1])
 		}
 		o.FollowRestore(steps)
 		requireSecondMkdirUndone(o)
