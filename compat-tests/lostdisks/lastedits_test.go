@@ -13,6 +13,7 @@ import (
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/operator"
 	"gojn/internal/admin/remedy"
+	"gojn/internal/fault"
 )
 
 // writeWithoutA fails over, and then writes nine edits while node A is down. It leaves all nodes running.
@@ -90,7 +91,7 @@ func TestAdvice_HealthAfterAllowVote(t *testing.T) {
 		var text string
 		o.Await("node B has noticed the vote", func() bool {
 			text, _ = o.Run(o.Journals[nodeset.NodeB], "health", "--url", "http://"+o.Journals[nodeset.NodeB].HTTP)
-			return strings.Contains(text, "-rollEdits")
+			return strings.Contains(text, fault.Roll)
 		})
 		obey(o, text)
 		o.FollowAdvice()
