@@ -34,19 +34,25 @@ type mixedScenario struct {
 // promises.
 func mixedScenarios(every []hadoop.Release) []mixedScenario {
 	since3 := slices.DeleteFunc(slices.Clone(every), func(r hadoop.Release) bool { return strings.HasPrefix(r.Version, "2.") })
-	return []mixedScenario{
+	// In these scenarios, nodes of different kinds must store, exchange or serve the same bytes.
+	list := []mixedScenario{
 		{"SameBytes", sameBytes, hacluster.Mixes(), every},
+		{"Recovery", recoveredSegments, hacluster.Mixes(), every},
+		{"Downloads", scenarios.Downloads, streamMixes(), every},
+		{"InProgressTailing", scenarios.InProgressTailing, hacluster.Mixes(), since3},
+	}
+	if !harness.IsSoakRun() {
+		return list
+	}
+	return append(list, []mixedScenario{
 		{"ManualFailover", manualFailover, hacluster.Mixes(), every},
 		{"AutomaticFailover", automaticFailover, hacluster.Mixes(), every},
 		{"JournalsKilled", journalsKilled, hacluster.Mixes(), every},
 		{"QuorumLost", quorumLost, hacluster.Mixes(), every},
-		{"Recovery", recoveredSegments, hacluster.Mixes(), every},
-		{"Downloads", scenarios.Downloads, streamMixes(), every},
 		{"SplitBrain", splitBrain, hacluster.Mixes(), every},
 		{"SplitBrainWithZKFC", splitBrainWithZKFC, hacluster.Mixes(), every},
 		{"Checkpoints", checkpoints, hacluster.Mixes(), every},
-		{"InProgressTailing", scenarios.InProgressTailing, hacluster.Mixes(), since3},
-	}
+	}...)
 }
 
 // TestMixedQuorum: a quorum with a majority of gojn nodes or of Java JournalNodes behaves like a uniform one. The scenarios come from
