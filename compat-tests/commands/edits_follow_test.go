@@ -56,7 +56,8 @@ func TestEdits_Follow(t *testing.T) {
 			}
 		}
 		t.Logf("%d edits; its notes:\n%s", strings.Count(followed, "\n"), follower.FullLog())
-		p.RunScript(standby, "journalnode backup hdfs://ns1/saved")
+		saved := filepath.Join(t.TempDir(), "saved")
+		p.RunScript(standby, "journalnode backup "+saved+"; hdfs dfs -put "+saved+" /saved")
 		for _, source := range []string{p.Journals[2].Current(hadoop.JournalID), "quorum", "hdfs://ns1/saved"} {
 			if whole := p.RunScript(standby, "journalnode edits dump "+source); !strings.HasPrefix(whole, followed) {
 				t.Errorf("%s has other edits than were followed", source)
