@@ -24,6 +24,9 @@ func checkpoints(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		"dfs.namenode.num.checkpoints.retained": "2", // The edits between the two checkpoints must be retained.
 		"dfs.namenode.num.extra.edits.retained": "0",
 		"dfs.ha.log-roll.period":                "1",
+		// The active NameNode rejects an fsimage that is less than 300 txids after its own. By default, the standby then
+		// uploads no other for 90 minutes.
+		"dfs.namenode.checkpoint.check.quiet-multiplier": "0",
 	}
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: nameNodes})
 	p.StartManualHA()
