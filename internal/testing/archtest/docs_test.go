@@ -66,7 +66,7 @@ func walkSources(t *testing.T, visit func(path string)) {
 }
 
 // TestCitedSectionsExist: each section that the code, the alerts, the packages or a test names is in the manual. The list in
-// testdata keeps the sections that the last release prints.
+// testdata keeps the sections that the releases print.
 func TestCitedSectionsExist(t *testing.T) {
 	pages := map[string]string{}
 	for _, page := range manualPages(t) {
