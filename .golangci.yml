@@ -1,6 +1,4 @@
 version: "2"
-run:
-  go: "1.26" # By default the linter takes the toolchain line, and refuses to run if an older Go has built it.
 linters:
   default: none
   enable:

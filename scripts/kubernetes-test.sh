@@ -10,7 +10,7 @@ from_conda_forge() { # from_conda_forge <directory in .cache> <package>...
 
 mkdir -p .cache
 if ! command -v helm >/dev/null && [ ! -x .cache/helm/bin/helm ]; then
-  from_conda_forge helm kubernetes-helm || GOBIN=$PWD/.cache/helm/bin go install helm.sh/helm/v4/cmd/helm@v4.2.4
+  from_conda_forge helm kubernetes-helm || GOBIN=$PWD/.cache/helm/bin go install helm.sh/helm/v4/cmd/helm@v4.3.3
 fi
 options=(-parallel 8)
 if [ -n "${COMPAT_LONG:-}" ]; then

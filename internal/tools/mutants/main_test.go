@@ -68,7 +68,7 @@ func TestOutcomes(t *testing.T) {
 	if err := os.Mkdir("rules", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"go.mod": "module m\n\ngo 1.26\n", "rules/rules.go": rules, "rules/rules_test.go": rulesTest} {
+	for name, text := range map[string]string{"go.mod": "module m\n\ngo 1.27\n", "rules/rules.go": rules, "rules/rules_test.go": rulesTest} {
 		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -151,7 +150,6 @@ type dataNodeConn struct {
 
 	inspectNext func() (size int, err error) // inspects the next message; nil if no inspection is needed
 	remaining   int                          // unread bytes of the last inspected message
-	wrapped     bool                         // set if SASL negotiated integrity or privacy
 }
 
 func (c *dataNodeConn) Read(p []byte) (n int, err error) {
@@ -181,7 +179,7 @@ func (c *dataNodeConn) Write(p []byte) (int, error) {
 	if !c.sent {
 		c.sent = true
 		if bytes.HasPrefix(p, []byte(saslMagic)) {
-			c.inspectNext = c.reorderChallenge
+			c.inspectNext = c.narrowChallenge
 		}
 	}
 	_ = c.SetWriteDeadline(time.Now().Add(dataNodeTimeout))
@@ -195,47 +193,28 @@ var (
 	qopList = regexp.MustCompile(`qop="([^"]+)"`)
 )
 
-// reorderChallenge edits the buffered SASL challenge in place so that the preferred protection level is offered first,
-// because the HDFS library always picks the first. It returns the size of the message.
-func (c *dataNodeConn) reorderChallenge() (int, error) {
+// narrowChallenge edits the buffered SASL challenge in place so that it offers only the preferred protection level, because the HDFS
+// library knows no order of preference. It returns the size of the message.
+func (c *dataNodeConn) narrowChallenge() (int, error) {
 	message, size, err := c.peekSASL()
 	if list := qopList.FindSubmatch(protoField(message, 2)); list != nil {
 		offered := strings.Split(string(list[1]), ",")
 		for _, level := range slices.Concat(c.session.protection, []string{"privacy", "integrity"}) {
-			if i := slices.Index(offered, qops[level]); i >= 0 {
-				offered[0], offered[i] = offered[i], offered[0]
+			if slices.Contains(offered, qops[level]) {
+				copy(list[1], fmt.Sprintf("%-*s", len(list[1]), qops[level]))
 				break
 			}
 		}
-		copy(list[1], strings.Join(offered, ","))
-		c.wrapped = offered[0] != "auth"
 	}
 	c.inspectNext = c.inspectSASLResult
 	return size, err
 }
 
+// inspectSASLResult makes a refusal count as a failure of the DataNode, whose replica may be intact.
 func (c *dataNodeConn) inspectSASLResult() (int, error) {
-	message, size, err := c.peekSASL()
 	c.inspectNext = nil
-	cipherOption := protoField(message, 4)
-	if c.wrapped && cipherOption == nil { // a cipher option selects AES, which does not use SASL frames
-		c.inspectNext = c.checkFrameLength
-	}
+	_, size, err := c.peekSASL()
 	return size, err
-}
-
-// checkFrameLength validates the length of the next SASL frame, and returns the frame's total size. An invalid length
-// would make the HDFS library panic in one of its own goroutines, where the panic cannot be recovered.
-func (c *dataNodeConn) checkFrameLength() (int, error) {
-	head, err := c.in.Peek(4)
-	if err != nil {
-		return 0, err
-	}
-	size := binary.BigEndian.Uint32(head)
-	if size < 16 || size > 64<<20 {
-		return 0, fmt.Errorf("SASL: invalid frame length of %d bytes", size)
-	}
-	return 4 + int(size), nil
 }
 
 // peekSASL returns the next DataTransferEncryptorMessageProto without consuming it. The size includes the length

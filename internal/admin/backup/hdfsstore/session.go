@@ -185,11 +185,10 @@ func (s *session) open() (err error) {
 	if err := s.findOwner(s.Root); err != nil {
 		return err
 	}
-	_, err = s.ServerDefaults() // fetch the defaults now, because the library caches them without locking
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.timeout = nameNodeTimeout
-	return err
+	return nil
 }
 
 // findOwner records the owner of dir, or of its nearest existing ancestor. It returns a refusal if that directory is in
@@ -275,13 +274,16 @@ type relayConn struct {
 // Write performs the RPC in p and buffers the response for Read. The HDFS library passes each call in a single Write: a
 // length, two headers and the request.
 func (r *relayConn) Write(p []byte) (int, error) {
+	if bytes.HasPrefix(p, []byte("hrpc")) {
+		return len(p), nil // ignore the connection handshake
+	}
 	rest := p[min(4, len(p)):]
 	var parts [3][]byte
 	for i := range parts {
 		var n int
 		parts[i], n = protowire.ConsumeBytes(rest)
 		if n < 0 {
-			return len(p), nil // ignore the connection handshake
+			return 0, protowire.ParseError(n)
 		}
 		rest = rest[n:]
 	}

@@ -76,7 +76,8 @@ func isTransient(err error) bool {
 	if errors.As(err, &remote) {
 		return strings.HasSuffix(remote.Exception(), ".RetriableException")
 	}
-	definitive := []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, syscall.ENOTEMPTY, errDenied, filestore.ErrNoReplica}
+	definitive := []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, syscall.ENOTEMPTY, syscall.ENOTDIR, errDenied,
+		filestore.ErrNoReplica}
 	for _, target := range definitive {
 		if errors.Is(err, target) {
 			return false

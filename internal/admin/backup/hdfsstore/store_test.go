@@ -5,11 +5,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,32 +117,83 @@ func TestHDFSExcludesDataNodes(t *testing.T) {
 	}
 }
 
-// TestHDFSInspectsSASLMessages: the HDFS library is offered the preferred protection level first, and never receives a
-// frame that would make it panic.
-func TestHDFSInspectsSASLMessages(t *testing.T) {
-	step := func(text string) string {
-		return string(protowire.AppendBytes(nil, hdfstest.EncodeMessage("hdfs.DataTransferEncryptorMessageProto", text)))
+// TestHDFSHandshakeIsNoCall: the library's handshake contains a random client ID, and most of these make it look like a call.
+func TestHDFSHandshakeIsNoCall(t *testing.T) {
+	nameNode := hdfstest.ScriptedNameNode(t, func(method string, _ []byte) string {
+		if method == "" {
+			t.Error("the NameNode has received the library's handshake as a call")
+		}
+		return ""
+	})
+	for range 20 {
+		s := newTestStore(t.Context(), t, nameNode)
+		s.Caller.User = strings.Repeat("u", 100)
+		nodetest.Must(t, s.Connect())
 	}
-	challenge, done := step(`status:SUCCESS payload:'nonce="n",qop="auth,auth-int,auth-conf"'`), step("status:SUCCESS")
-	for _, c := range []struct{ levels, sent, want string }{
-		{"integrity privacy", challenge, `qop="auth-int,auth,auth-conf"`},
-		{"authentication", challenge + done + "\xff\xff\xff\xff", "\xff\xff\xff\xff"},
-		{"privacy", challenge + step("status:SUCCESS cipherOption{suite:AES_CTR_NOPADDING}") + "\xff\xff\xff\xff", "\xff\xff\xff\xff"},
-		{"privacy", challenge + done + "\xff\xff\xff\xff", "invalid frame length of 4294967295 bytes"},
-		{"integrity", challenge + done + "\x00\x00\x00\x10sixteen bytes...\x00\x00\x00\x05short", "invalid frame length of 5 bytes"},
-		{"privacy", challenge + step(`status:ERROR message:"the token has expired"`), "SASL: the token has expired"},
-		{"privacy", "", "dfs.data.transfer.protection"},
+}
+
+func TestHDFSDoesNotRetryBelowAFile(t *testing.T) {
+	var tries atomic.Int32
+	s := newTestStore(t.Context(), t, hdfstest.ScriptedNameNode(t, func(method string, _ []byte) string {
+		if method != "create" {
+			return ""
+		}
+		tries.Add(1)
+		return `status:ERROR exceptionClassName:"org.apache.hadoop.fs.ParentNotDirectoryException" errorMsg:"/saved is not a directory"`
+	}))
+	err := s.Write("/saved/file", func(io.Writer) error { return nil })
+	if !strings.Contains(fmt.Sprint(err), "not a directory") || tries.Load() != 1 {
+		t.Errorf("%v after %d tries", err, tries.Load())
+	}
+}
+
+func saslMessage(text string) []byte {
+	return protowire.AppendBytes(nil, hdfstest.EncodeMessage("hdfs.DataTransferEncryptorMessageProto", text))
+}
+
+// TestHDFSChoosesProtection: like Hadoop's client, gojn takes the first level of its own list that the DataNode offers. It never
+// takes a level that is weaker than all on that list.
+func TestHDFSChoosesProtection(t *testing.T) {
+	for _, c := range []struct{ levels, offered, want string }{
+		{"privacy integrity", "auth,auth-int,auth-conf", "SASL: got auth-conf"},
+		{"privacy authentication", "auth,auth-conf", "SASL: got auth-conf"},
+		{"integrity privacy", "auth,auth-conf,auth-int", "SASL: got auth-int"},
+		{"authentication privacy", "auth-conf,auth", "SASL: got auth"},
+		{"integrity", "auth,auth-conf", "SASL: got auth-conf"},
+		{"privacy", "auth,auth-int", "too weak"},
+		{"integrity", "auth", "too weak"},
+		{"privacy", "", "is dfs.data.transfer.protection the same as on the DataNodes?"},
 	} {
-		s := &session{nameNodeClient: &nameNodeClient{ctx: t.Context()}, Config: Config{protection: strings.Fields(c.levels)}}
-		conn, err := s.dialDataNode(hdfstest.ServeTCP(t, func(in *bufio.Reader, conn net.Conn) {
+		dataNode := hdfstest.ServeTCP(t, func(in *bufio.Reader, conn net.Conn) {
+			receive := func() []byte {
+				size, _ := binary.ReadUvarint(in)
+				message, _ := io.ReadAll(io.LimitReader(in, int64(size)))
+				return message
+			}
 			_, _ = in.Discard(4)
-			_, _ = io.WriteString(conn, c.sent)
-		}))
-		nodetest.Must(t, err)
-		_, err = io.WriteString(conn, "\xde\xad\xbe\xef")
-		nodetest.Must(t, err)
-		if got, err := io.ReadAll(conn); !strings.Contains(string(got)+err.Error(), c.want) {
-			t.Errorf("%s: %q, %v; want %q", c.levels, got, err, c.want)
+			if receive(); c.offered == "" {
+				return
+			}
+			_, _ = conn.Write(saslMessage(`status:SUCCESS payload:'nonce="n",qop="` + c.offered + `",cipher="rc4"'`))
+			if chosen := regexp.MustCompile(`qop=([a-z-]+)`).FindSubmatch(receive()); chosen != nil {
+				_, _ = conn.Write(saslMessage(fmt.Sprintf(`status:ERROR message:"got %s"`, chosen[1])))
+			}
+		})
+		s := &session{Config: Config{Root: "/", Caller: &admin.Caller{User: "u"}, protection: strings.Fields(c.levels)}, blockPool: new(atomic.Value)}
+		s.nameNodeClient = &nameNodeClient{user: s.Caller, nameNode: admin.NameNode{Address: hdfstest.NameNode(t, nil, dataNode)},
+			backoffs: new(atomic.Int32), timeout: connectTimeout}
+		s.ctx, s.cancel = context.WithCancel(t.Context())
+		t.Cleanup(s.close)
+		_, err := s.call("renewLease", nil)
+		s.secure = true // as if that call had used Kerberos
+		nodetest.Must(t, errors.Join(err, s.open()))
+		_, err = s.ReadFile("/saved/file")
+		got := fmt.Sprint(err)
+		if weakProtectionPattern.MatchString(got) {
+			got = "too weak"
+		}
+		if !strings.HasSuffix(got, c.want) {
+			t.Errorf("%s, offered %s: %s; want %q", c.levels, c.offered, got, c.want)
 		}
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"gojn/internal/admin/backup/filestore"
 )
 
-// The HDFS library's KMS client has no timeout, uses neither the configured trust store nor gojn's Kerberos login, and
-// supports only 128-bit keys. Encryption is therefore hidden from the library and implemented here.
+// The HDFS library's KMS client uses neither the configured trust store nor gojn's Kerberos login. Encryption is therefore hidden from
+// the library and implemented here.
 
 // Field numbers in HdfsFileStatusProto.
 const (
@@ -47,7 +47,7 @@ func (s *session) keyServers(suite uint64) (urls []string, err error) {
 }
 
 // cipherOf returns the cipher stream for the named file, or nil if the file is not encrypted. It refuses an
-// erasure-coded file, whose raw blocks the HDFS library would mistake for the file's content.
+// erasure-coded file, which the HDFS library cannot read.
 func (s *session) cipherOf(name string) (cipher.Stream, error) {
 	response, err := s.call("getFileInfo", appendField(nil, 1, name))
 	status := protoField(response, 1)
