@@ -37,31 +37,31 @@ func (n *wiredNode) dialAs(t testing.TB, jid string, id []byte) *nameNode {
 }
 
 func (c *nameNode) id() *pb.JournalIdProto {
-	return &pb.JournalIdProto{Identifier: proto.String(c.jid)}
+	return &pb.JournalIdProto{Identifier: new(c.jid)}
 }
 
 func (c *nameNode) info() *pb.RequestInfoProto {
 	c.serial++
-	return &pb.RequestInfoProto{JournalId: c.id(), Epoch: proto.Uint64(c.epoch), IpcSerialNumber: proto.Uint64(c.serial)}
+	return &pb.RequestInfoProto{JournalId: c.id(), Epoch: new(c.epoch), IpcSerialNumber: new(c.serial)}
 }
 
 func (c *nameNode) infoWithCommitted(committed uint64) *pb.RequestInfoProto {
 	info := c.info()
-	info.CommittedTxId = proto.Uint64(committed)
+	info.CommittedTxId = new(committed)
 	return info
 }
 
 func storageProto(info storage.StorageInfo) *pb.StorageInfoProto {
 	return &pb.StorageInfoProto{
-		LayoutVersion: proto.Uint32(uint32(info.LayoutVersion)), NamespceID: proto.Uint32(uint32(info.NamespaceID)),
-		ClusterID: proto.String(info.ClusterID), CTime: proto.Uint64(uint64(info.CTime)),
+		LayoutVersion: new(uint32(info.LayoutVersion)), NamespceID: new(uint32(info.NamespaceID)),
+		ClusterID: new(info.ClusterID), CTime: new(uint64(info.CTime)),
 	}
 }
 
 func namespaceProto() *pb.NamespaceInfoProto {
 	return &pb.NamespaceInfoProto{
-		BuildVersion: proto.String("x"), Unused: proto.Uint32(0), BlockPoolID: proto.String("BP-1"),
-		StorageInfo: storageProto(nsInfo), SoftwareVersion: proto.String("3.4.2"),
+		BuildVersion: new("x"), Unused: proto.Uint32(0), BlockPoolID: new("BP-1"),
+		StorageInfo: storageProto(nsInfo), SoftwareVersion: new("3.4.2"),
 	}
 }
 
@@ -92,7 +92,7 @@ func (c *nameNode) state() (string, error) {
 func (c *nameNode) manifest() (string, error) {
 	resp := &pb.GetEditLogManifestResponseProto{}
 	err := c.call("getEditLogManifest",
-		&pb.GetEditLogManifestRequestProto{Jid: c.id(), SinceTxId: proto.Uint64(1), InProgressOk: proto.Bool(true)}, resp)
+		&pb.GetEditLogManifestRequestProto{Jid: c.id(), SinceTxId: proto.Uint64(1), InProgressOk: new(true)}, resp)
 	return resp.String(), err
 }
 
@@ -132,12 +132,12 @@ func (c *nameNode) canRollBack() error {
 // The following calls modify the journal.
 
 func (c *nameNode) format() error {
-	return c.call("format", &pb.FormatRequestProto{Jid: c.id(), NsInfo: namespaceProto(), Force: proto.Bool(true)},
+	return c.call("format", &pb.FormatRequestProto{Jid: c.id(), NsInfo: namespaceProto(), Force: new(true)},
 		&pb.FormatResponseProto{})
 }
 
 func (c *nameNode) newEpoch(e uint64) error {
-	err := c.call("newEpoch", &pb.NewEpochRequestProto{Jid: c.id(), NsInfo: namespaceProto(), Epoch: proto.Uint64(e)},
+	err := c.call("newEpoch", &pb.NewEpochRequestProto{Jid: c.id(), NsInfo: namespaceProto(), Epoch: new(e)},
 		&pb.NewEpochResponseProto{})
 	if err == nil {
 		c.epoch, c.serial = e, 0
@@ -156,45 +156,45 @@ func (c *nameNode) commit(committed uint64) error {
 
 func (c *nameNode) write(info *pb.RequestInfoProto, segment, first, last storage.TxID, size int) error {
 	return c.call("journal", &pb.JournalRequestProto{
-		ReqInfo: info, SegmentTxnId: proto.Uint64(uint64(segment)), FirstTxnId: proto.Uint64(uint64(first)),
-		NumTxns: proto.Uint32(uint32(last - first + 1)), Records: frames(first, last, size),
+		ReqInfo: info, SegmentTxnId: new(uint64(segment)), FirstTxnId: new(uint64(first)),
+		NumTxns: new(uint32(last - first + 1)), Records: frames(first, last, size),
 	}, &pb.JournalResponseProto{})
 }
 
 func (c *nameNode) start(first uint64) error {
 	return c.call("startLogSegment", &pb.StartLogSegmentRequestProto{
-		ReqInfo: c.info(), Txid: proto.Uint64(first), LayoutVersion: proto.Int32(layout),
+		ReqInfo: c.info(), Txid: new(first), LayoutVersion: proto.Int32(layout),
 	}, &pb.StartLogSegmentResponseProto{})
 }
 
 func (c *nameNode) finalize(first, last uint64) error {
 	return c.call("finalizeLogSegment", &pb.FinalizeLogSegmentRequestProto{
-		ReqInfo: c.info(), StartTxId: proto.Uint64(first), EndTxId: proto.Uint64(last),
+		ReqInfo: c.info(), StartTxId: new(first), EndTxId: new(last),
 	}, &pb.FinalizeLogSegmentResponseProto{})
 }
 
 func (c *nameNode) prepare(segment uint64) error {
 	return c.call("prepareRecovery",
-		&pb.PrepareRecoveryRequestProto{ReqInfo: c.info(), SegmentTxId: proto.Uint64(segment)},
+		&pb.PrepareRecoveryRequestProto{ReqInfo: c.info(), SegmentTxId: new(segment)},
 		&pb.PrepareRecoveryResponseProto{})
 }
 
 func (c *nameNode) accept(first, last uint64) error {
 	return c.call("acceptRecovery", &pb.AcceptRecoveryRequestProto{
-		ReqInfo: c.info(), FromURL: proto.String("http://jn2.example.com:8480/getJournal"),
+		ReqInfo: c.info(), FromURL: new("http://jn2.example.com:8480/getJournal"),
 		StateToAccept: &pb.SegmentStateProto{
-			StartTxId: proto.Uint64(first), EndTxId: proto.Uint64(last), IsInProgress: proto.Bool(true),
+			StartTxId: new(first), EndTxId: new(last), IsInProgress: new(true),
 		},
 	}, &pb.AcceptRecoveryResponseProto{})
 }
 
 func (c *nameNode) purge(keep uint64) error {
-	return c.call("purgeLogs", &pb.PurgeLogsRequestProto{ReqInfo: c.info(), MinTxIdToKeep: proto.Uint64(keep)},
+	return c.call("purgeLogs", &pb.PurgeLogsRequestProto{ReqInfo: c.info(), MinTxIdToKeep: new(keep)},
 		&pb.PurgeLogsResponseProto{})
 }
 
 func (c *nameNode) discard(start uint64) error {
-	return c.call("discardSegments", &pb.DiscardSegmentsRequestProto{Jid: c.id(), StartTxId: proto.Uint64(start)},
+	return c.call("discardSegments", &pb.DiscardSegmentsRequestProto{Jid: c.id(), StartTxId: new(start)},
 		&pb.DiscardSegmentsResponseProto{})
 }
 

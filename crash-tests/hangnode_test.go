@@ -92,9 +92,7 @@ type wiredNode struct {
 func newWiredNode(t testing.TB, fsys vfs.FS) *wiredNode {
 	t.Helper()
 	node := jnserver.NewNode(jnserver.Config{
-		Env: jnserver.Env{
-			FS: fsys, Clock: fixedClock{}, Fetcher: otherNode{}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
-		},
+		FS: fsys, Clock: fixedClock{}, Fetcher: otherNode{}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
 		EditsCache: 1 << 20,
 		EditsDir:   editsDir, HTTPURL: "http://jn1.example.com:8480", HTTPPort: 8480,
 	})

@@ -72,7 +72,7 @@ var (
 func replayCommand(t *testing.T, flags ...string) string {
 	t.Helper()
 	var parts []string
-	for _, part := range strings.Split(t.Name(), "/") {
+	for part := range strings.SplitSeq(t.Name(), "/") {
 		parts = append(parts, "^"+regexp.QuoteMeta(part)+"$")
 	}
 	command := fmt.Sprintf("go test ./crash-tests -run '%s'", strings.Join(parts, "/"))

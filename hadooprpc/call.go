@@ -44,7 +44,7 @@ func (c *conn) handleFrame(f frame, receive time.Duration) *call {
 			break
 		}
 		k := &call{
-			Call:  Call{ID: h.callID, RetryCount: h.retryCount, ClientID: h.clientID, conn: c},
+			ID: h.callID, RetryCount: h.retryCount, ClientID: h.clientID, conn: c,
 			frame: f, receiveDuration: receive, arrived: time.Now(),
 		}
 		k.decodeErr = c.decodeCall(k, payload)
@@ -76,8 +76,7 @@ func (c *conn) decodeCall(k *call, payload []byte) (err error) {
 		return err
 	}
 	if k.req, err = k.method.Decode(param); err != nil {
-		var java JavaError
-		if !errors.As(err, &java) {
+		if _, ok := errors.AsType[JavaError](err); !ok {
 			err = &Error{Class: ClassInvalidProtobuf, Message: err.Error(), Code: CodeApplication}
 		}
 		return err

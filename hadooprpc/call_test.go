@@ -115,7 +115,7 @@ func TestNewerHeaderFieldsAreIgnored(t *testing.T) {
 	future := protowire.AppendBytes(protowire.AppendTag(nil, 99, protowire.BytesType), []byte("from 4.0"))
 	for name, add := range map[string]func(h *rpcpb.RpcRequestHeaderProto){
 		"caller context": func(h *rpcpb.RpcRequestHeaderProto) {
-			h.CallerContext = &rpcpb.RPCCallerContextProto{Context: proto.String("x"), Signature: []byte("y")}
+			h.CallerContext = &rpcpb.RPCCallerContextProto{Context: new("x"), Signature: []byte("y")}
 		},
 		"state ids":            func(h *rpcpb.RpcRequestHeaderProto) { h.StateId, h.RouterFederatedState = proto.Int64(7), []byte("z") },
 		"authorization header": func(h *rpcpb.RpcRequestHeaderProto) { h.AuthorizationHeader = []byte("Bearer \x00\xff") },
@@ -126,7 +126,7 @@ func TestNewerHeaderFieldsAreIgnored(t *testing.T) {
 			r.sendHandshake()
 			h := rpcHeader(1)
 			add(h)
-			r.send(frame(delimited(h), delimited(methodHeader("echo")), delimited(&request{Protocol: proto.String("ns1")})))
+			r.send(frame(delimited(h), delimited(methodHeader("echo")), delimited(&request{Protocol: new("ns1")})))
 			answer, body := r.readResponse()
 			message, n := protowire.ConsumeBytes(body)
 			var got response
@@ -181,7 +181,7 @@ func TestAliasedBytes(t *testing.T) {
 			want += int64(byte(i))
 		}
 		var out trace
-		in := &trace{TraceId: proto.Int64(5), ParentId: proto.Int64(int64(n)), SpanContext: records}
+		in := &trace{TraceId: proto.Int64(5), ParentId: new(int64(n)), SpanContext: records}
 		if err := c.Call(context.Background(), "sum", in, &out); err != nil {
 			t.Fatal(err)
 		}

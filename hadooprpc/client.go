@@ -368,7 +368,7 @@ func Ping(ctx context.Context, addr string) error {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	req := &rpcpb.GetProtocolVersionsRequestProto{Protocol: proto.String(MetaProtocol)}
+	req := &rpcpb.GetProtocolVersionsRequestProto{Protocol: new(MetaProtocol)}
 	_ = c.Call(ctx, "getProtocolVersions", req, &rpcpb.GetProtocolVersionsResponseProto{}) // an error also shows that the server is alive
 	if ctx.Err() != nil {
 		return fmt.Errorf("no response: %w", context.Cause(ctx))

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpcpb"
@@ -129,7 +128,7 @@ func TestFatalFailsAllCalls(t *testing.T) {
 	id, st := uint32(0xFFFFFFFF), rpcpb.RpcResponseHeaderProto_FATAL
 	code := rpcpb.RpcResponseHeaderProto_FATAL_UNAUTHORIZED
 	if _, err := far.Write(frame(delimited(&rpcpb.RpcResponseHeaderProto{
-		CallId: &id, Status: &st, ErrorMsg: proto.String("no"), ErrorDetail: &code,
+		CallId: &id, Status: &st, ErrorMsg: new("no"), ErrorDetail: &code,
 	}))); err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +149,7 @@ func TestAbandonedCall(t *testing.T) {
 		c := rpctest.New(t, newTestServer(map[string]handler{"hang": g.handle, "echo": echo}), testClient)
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan error, 1)
-		go func() { done <- c.Call(ctx, "hang", &request{Protocol: proto.String("")}, &response{}) }()
+		go func() { done <- c.Call(ctx, "hang", &request{Protocol: new("")}, &response{}) }()
 		receive(t, g.entered, "call at the gate")
 		synctest.Wait() // the server can have the request before the client's write returns, and until then cancel ends the connection
 		cancel()

@@ -33,8 +33,7 @@ func splitDelimited(b []byte) (msg, rest []byte, err error) {
 // listed in an InvalidProtocolBufferException. Large top-level bytes fields of m alias b.
 func unmarshal(b []byte, m proto.Message) error {
 	if err := unmarshalAlias(b, m); err != nil {
-		var rpcErr *Error
-		if errors.As(err, &rpcErr) {
+		if rpcErr, ok := errors.AsType[*Error](err); ok {
 			return rpcErr
 		}
 		if err := protowire.ParseError(checkWireFormat(b)); err != nil {

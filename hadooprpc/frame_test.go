@@ -8,8 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 )
@@ -20,7 +18,7 @@ import (
 func bigCall(id int32, size int) []byte {
 	head := bytes.Join([][]byte{delimited(rpcHeader(id)), delimited(methodHeader("echo"))}, nil)
 	arg := size - len(head) - 20
-	return frame(head, delimited(&request{Protocol: proto.String(strings.Repeat("x", arg))}))
+	return frame(head, delimited(&request{Protocol: new(strings.Repeat("x", arg))}))
 }
 
 // withSmallMemory lowers s.MaxFrame to 2 MiB, so that the shared request memory holds only one frame of that size.

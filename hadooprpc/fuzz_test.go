@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpcpb"
 	"gojn/hadooprpc/rpctest"
@@ -131,7 +129,7 @@ func FuzzResponse(f *testing.F) {
 			_, _ = io.Copy(io.Discard, far)
 		}()
 		var out response
-		err = c.Call(context.Background(), "m", &request{Protocol: proto.String("x")}, &out)
+		err = c.Call(context.Background(), "m", &request{Protocol: new("x")}, &out)
 		if err == nil && (out.Protocol == nil || out.RpcKind == nil || len(in) < 8) {
 			t.Fatalf("a result out of %x", in)
 		}

@@ -23,7 +23,7 @@ func allowAll(context.Context, hadooprpc.Identity) error { return nil }
 func TestConnectionContextSizeLimits(t *testing.T) {
 	const limit, longest = 64 << 10, 1 << 10
 	context := func(size int, set func(m *rpcpb.IpcConnectionContextProto, s string)) []byte {
-		m := &rpcpb.IpcConnectionContextProto{UserInfo: &rpcpb.UserInformationProto{EffectiveUser: proto.String("u")}}
+		m := &rpcpb.IpcConnectionContextProto{UserInfo: &rpcpb.UserInformationProto{EffectiveUser: new("u")}}
 		n := size
 		for set(m, strings.Repeat("x", n)); proto.Size(m) > size; set(m, strings.Repeat("x", n)) {
 			n--
@@ -51,7 +51,7 @@ func TestConnectionContextSizeLimits(t *testing.T) {
 			}
 			long.expectClosed()
 			for size, refused := range map[int]bool{256: false, longest: false, longest + 1: true, 2 << 10: true, limit - 100: true} {
-				m := &rpcpb.IpcConnectionContextProto{UserInfo: &rpcpb.UserInformationProto{EffectiveUser: proto.String("u")}}
+				m := &rpcpb.IpcConnectionContextProto{UserInfo: &rpcpb.UserInformationProto{EffectiveUser: new("u")}}
 				set(m, strings.Repeat("x", size))
 				peer := dialRaw(t, l)
 				for _, words := range [][]byte{
@@ -82,7 +82,7 @@ func TestConfine(t *testing.T) {
 			if opened != "" {
 				m.Protocol = &opened
 			}
-			ask := &rpcpb.RequestHeaderProto{MethodName: proto.String("getProtocolVersions"),
+			ask := &rpcpb.RequestHeaderProto{MethodName: new("getProtocolVersions"),
 				DeclaringClassProtocolName: proto.String(hadooprpc.MetaProtocol), ClientProtocolVersion: proto.Uint64(1)}
 			r.send([]byte(simplePreamble), frame(delimited(rpcHeader(-3)), delimited(m)), callFrame(1, "echo", "x"))
 			h, _ := r.readResponse()
@@ -93,7 +93,7 @@ func TestConfine(t *testing.T) {
 				t.Errorf("refused by %v", h)
 			}
 			r.send(frame(delimited(rpcHeader(2)), delimited(ask),
-				delimited(&rpcpb.GetProtocolVersionsRequestProto{Protocol: proto.String("test")})))
+				delimited(&rpcpb.GetProtocolVersionsRequestProto{Protocol: new("test")})))
 			if h, _ := r.readResponse(); h.GetStatus() != rpcpb.RpcResponseHeaderProto_SUCCESS {
 				t.Errorf("confined %t, opened for %q: which protocols: %v", confine, opened, h)
 			}

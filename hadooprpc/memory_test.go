@@ -21,8 +21,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 )
@@ -82,10 +80,10 @@ func runChild() bool {
 	s.Register(&hadooprpc.Protocol{Name: "test", Version: 1, Methods: map[string]hadooprpc.Method{
 		"journal": hadooprpc.Unary(func(_ context.Context, c *hadooprpc.Call, r *trace) (*trace, error) {
 			c.MarkWriter("ns1")
-			return &trace{TraceId: proto.Int64(int64(len(r.GetSpanContext())))}, nil
+			return &trace{TraceId: new(int64(len(r.GetSpanContext())))}, nil
 		}, nil),
 		"received": hadooprpc.Unary(func(context.Context, *hadooprpc.Call, *trace) (*trace, error) {
-			return &trace{TraceId: proto.Int64(received.Load())}, nil
+			return &trace{TraceId: new(received.Load())}, nil
 		}, nil),
 	}})
 	l, err := net.Listen("tcp", "127.0.0.1:0")

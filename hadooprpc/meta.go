@@ -46,7 +46,7 @@ func (s *Server) protocolVersions(_ context.Context, _ *Call, req *rpcpb.GetProt
 		return nil, errorf(CodeApplication, ClassClassNotFound, "%s", req.GetProtocol())
 	}
 	return &rpcpb.GetProtocolVersionsResponseProto{ProtocolVersions: []*rpcpb.ProtocolVersionProto{{
-		RpcKind: proto.String(kindProtobuf), Versions: []uint64{p.Version},
+		RpcKind: new(kindProtobuf), Versions: []uint64{p.Version},
 	}}}, nil
 }
 
@@ -68,7 +68,7 @@ func (s *Server) protocolSignature(_ context.Context, _ *Call, req *rpcpb.GetPro
 	if p == nil {
 		return nil, errorf(CodeApplication, ClassClassNotFound, "%s", req.GetProtocol())
 	}
-	sig := &rpcpb.ProtocolSignatureProto{Version: proto.Uint64(p.Version)}
+	sig := &rpcpb.ProtocolSignatureProto{Version: new(p.Version)}
 	for name, m := range p.Methods {
 		if m.Signature.Returns != "" {
 			sig.Methods = append(sig.Methods, uint32(m.Signature.Fingerprint(name)))

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpcpb"
 	"gojn/hadooprpc/rpctest"
@@ -48,7 +46,7 @@ func TestMetaService(t *testing.T) {
 		}
 	}
 	var versions rpcpb.GetProtocolVersionsResponseProto
-	err := c.Call(context.Background(), "getProtocolVersions", &request{Protocol: proto.String("test")}, &versions)
+	err := c.Call(context.Background(), "getProtocolVersions", &request{Protocol: new("test")}, &versions)
 	if err != nil || len(versions.ProtocolVersions) != 1 || versions.ProtocolVersions[0].Versions[0] != 1 {
 		t.Errorf("versions: %v, %v", &versions, err)
 	}

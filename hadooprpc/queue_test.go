@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 )
@@ -100,7 +98,7 @@ func TestWriterBypassesBusyHandlerSlots(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() {
-		done <- other.Call(ctx, "write", &request{Protocol: proto.String("ns1")}, &response{})
+		done <- other.Call(ctx, "write", &request{Protocol: new("ns1")}, &response{})
 	}()
 	waitFor(t, func() bool { return s.Stats().Queued == 6 }) // 5 of the hanging and this one
 	cancel()
@@ -152,7 +150,7 @@ func TestHangingKeyCannotFillTheMemory(t *testing.T) {
 			r.sendHandshake()
 			for i := range 100 {
 				r.send(frame(delimited(rpcHeader(int32(i))), delimited(methodHeader("hang")),
-					delimited(&request{Protocol: proto.String("stuck")}),
+					delimited(&request{Protocol: new("stuck")}),
 					make([]byte, 15<<10)))
 			}
 			synctest.Wait()

@@ -56,7 +56,7 @@ func TestMinimalVarints(t *testing.T) {
 		got := r.appendHeader(nil)
 		st, code := rpcpb.RpcResponseHeaderProto_FATAL, rpcpb.RpcResponseHeaderProto_ERROR_APPLICATION
 		want, err := proto.Marshal(&rpcpb.RpcResponseHeaderProto{
-			CallId: proto.Uint32(uint32(id)), Status: &st, ServerIpcVersionNum: proto.Uint32(9), ExceptionClassName: &r.err.Class,
+			CallId: new(uint32(id)), Status: &st, ServerIpcVersionNum: proto.Uint32(9), ExceptionClassName: &r.err.Class,
 			ErrorMsg: &r.err.Message, ErrorDetail: &code, ClientId: []byte{1}, RetryCount: proto.Int32(-1),
 		})
 		if err != nil || !bytes.Equal(got, want) {

@@ -37,7 +37,7 @@ type (
 )
 
 func reply(s string) *response {
-	return &response{Protocol: proto.String(s), RpcKind: proto.String("")}
+	return &response{Protocol: new(s), RpcKind: new("")}
 }
 
 type handler = func(context.Context, *hadooprpc.Call, *request) (*response, error)
@@ -194,13 +194,13 @@ func rpcHeader(id int32) *rpcpb.RpcRequestHeaderProto {
 
 func methodHeader(name string) *rpcpb.RequestHeaderProto {
 	return &rpcpb.RequestHeaderProto{
-		MethodName: &name, DeclaringClassProtocolName: proto.String("test"), ClientProtocolVersion: proto.Uint64(1),
+		MethodName: &name, DeclaringClassProtocolName: new("test"), ClientProtocolVersion: proto.Uint64(1),
 	}
 }
 
 func contextFrame(user, real string) []byte {
 	m := &rpcpb.IpcConnectionContextProto{UserInfo: &rpcpb.UserInformationProto{EffectiveUser: &user}}
-	m.Protocol = proto.String("test")
+	m.Protocol = new("test")
 	if real != "" {
 		m.UserInfo.RealUser = &real
 	}

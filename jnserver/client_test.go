@@ -69,23 +69,23 @@ func nameNode(t testing.TB, client *hadooprpc.Client, jid string) *rpcClient {
 }
 
 func (c *rpcClient) id() *pb.JournalIdProto {
-	return &pb.JournalIdProto{Identifier: proto.String(c.jid)}
+	return &pb.JournalIdProto{Identifier: new(c.jid)}
 }
 
 // info returns a RequestInfo with the next serial number. If committed is negative, the committed txid is omitted.
 func (c *rpcClient) info(epoch uint64, committed int64) *pb.RequestInfoProto {
-	r := &pb.RequestInfoProto{JournalId: c.id(), Epoch: proto.Uint64(epoch), IpcSerialNumber: proto.Uint64(c.serial)}
+	r := &pb.RequestInfoProto{JournalId: c.id(), Epoch: new(epoch), IpcSerialNumber: new(c.serial)}
 	c.serial++
 	if committed >= 0 {
-		r.CommittedTxId = proto.Uint64(uint64(committed))
+		r.CommittedTxId = new(uint64(committed))
 	}
 	return r
 }
 
 func (c *rpcClient) storageInfo(mod func(*pb.StorageInfoProto)) *pb.StorageInfoProto {
 	s := &pb.StorageInfoProto{
-		LayoutVersion: proto.Uint32(c.layoutVersion), NamespceID: proto.Uint32(uint32(jt.Info.NamespaceID)),
-		ClusterID: proto.String(jt.Info.ClusterID), CTime: proto.Uint64(uint64(jt.Info.CTime)),
+		LayoutVersion: new(c.layoutVersion), NamespceID: new(uint32(jt.Info.NamespaceID)),
+		ClusterID: new(jt.Info.ClusterID), CTime: new(uint64(jt.Info.CTime)),
 	}
 	if mod != nil {
 		mod(s)
@@ -99,8 +99,8 @@ func (c *rpcClient) namespace(mod func(*pb.StorageInfoProto)) *pb.NamespaceInfoP
 		version = "2.7.7"
 	}
 	return &pb.NamespaceInfoProto{
-		BuildVersion: proto.String("x"), Unused: proto.Uint32(0), BlockPoolID: proto.String("b"),
-		StorageInfo: c.storageInfo(mod), SoftwareVersion: proto.String(version),
+		BuildVersion: new("x"), Unused: proto.Uint32(0), BlockPoolID: new("b"),
+		StorageInfo: c.storageInfo(mod), SoftwareVersion: new(version),
 	}
 }
 
@@ -170,13 +170,13 @@ func (c *rpcClient) journalState() string {
 }
 
 func (c *rpcClient) journalStateOf(jid string) string {
-	return c.call("getJournalState", &pb.GetJournalStateRequestProto{Jid: &pb.JournalIdProto{Identifier: proto.String(jid)}},
+	return c.call("getJournalState", &pb.GetJournalStateRequestProto{Jid: &pb.JournalIdProto{Identifier: new(jid)}},
 		&pb.GetJournalStateResponseProto{})
 }
 
 func (c *rpcClient) manifest(since uint64, inProgressOK bool) string {
 	return c.call("getEditLogManifest", &pb.GetEditLogManifestRequestProto{
-		Jid: c.id(), SinceTxId: proto.Uint64(since), InProgressOk: proto.Bool(inProgressOK),
+		Jid: c.id(), SinceTxId: new(since), InProgressOk: new(inProgressOK),
 	}, &pb.GetEditLogManifestResponseProto{})
 }
 
@@ -185,13 +185,13 @@ func (c *rpcClient) cTime() string {
 }
 
 func (c *rpcClient) newEpoch(epoch uint64, mod func(*pb.StorageInfoProto)) string {
-	return c.call("newEpoch", &pb.NewEpochRequestProto{Jid: c.id(), NsInfo: c.namespace(mod), Epoch: proto.Uint64(epoch)},
+	return c.call("newEpoch", &pb.NewEpochRequestProto{Jid: c.id(), NsInfo: c.namespace(mod), Epoch: new(epoch)},
 		&pb.NewEpochResponseProto{})
 }
 
 // format sends a format request. A Hadoop 2.7 client omits the force field.
 func (c *rpcClient) format(force bool, mod func(*pb.StorageInfoProto)) string {
-	req := &pb.FormatRequestProto{Jid: c.id(), NsInfo: c.namespace(mod), Force: proto.Bool(force)}
+	req := &pb.FormatRequestProto{Jid: c.id(), NsInfo: c.namespace(mod), Force: new(force)}
 	if c.hadoop27 {
 		req.Force = nil
 	}
@@ -208,7 +208,7 @@ func (c *rpcClient) heartbeat(info *pb.RequestInfoProto) string {
 
 func (c *rpcClient) journal(info *pb.RequestInfoProto, segment, first uint64, count uint32, records []byte) string {
 	return c.call("journal", &pb.JournalRequestProto{
-		ReqInfo: info, SegmentTxnId: proto.Uint64(segment), FirstTxnId: proto.Uint64(first), NumTxns: proto.Uint32(count),
+		ReqInfo: info, SegmentTxnId: new(segment), FirstTxnId: new(first), NumTxns: new(count),
 		Records: append([]byte{}, records...), // present even if empty
 	}, &pb.JournalResponseProto{})
 }
@@ -220,43 +220,43 @@ func (c *rpcClient) edits(info *pb.RequestInfoProto, segment, first, last uint64
 
 func (c *rpcClient) start(epoch, first uint64) string {
 	return c.call("startLogSegment", &pb.StartLogSegmentRequestProto{
-		ReqInfo: c.info(epoch, -1), Txid: proto.Uint64(first), LayoutVersion: proto.Int32(int32(c.layoutVersion)),
+		ReqInfo: c.info(epoch, -1), Txid: new(first), LayoutVersion: new(int32(c.layoutVersion)),
 	}, &pb.StartLogSegmentResponseProto{})
 }
 
 func (c *rpcClient) finalize(epoch, first, last uint64) string {
 	return c.call("finalizeLogSegment", &pb.FinalizeLogSegmentRequestProto{
-		ReqInfo: c.info(epoch, -1), StartTxId: proto.Uint64(first), EndTxId: proto.Uint64(last),
+		ReqInfo: c.info(epoch, -1), StartTxId: new(first), EndTxId: new(last),
 	}, &pb.FinalizeLogSegmentResponseProto{})
 }
 
 func (c *rpcClient) purge(epoch, min uint64) string {
-	return c.call("purgeLogs", &pb.PurgeLogsRequestProto{ReqInfo: c.info(epoch, -1), MinTxIdToKeep: proto.Uint64(min)},
+	return c.call("purgeLogs", &pb.PurgeLogsRequestProto{ReqInfo: c.info(epoch, -1), MinTxIdToKeep: new(min)},
 		&pb.PurgeLogsResponseProto{})
 }
 
 func (c *rpcClient) prepare(epoch, segment uint64) string {
-	return c.call("prepareRecovery", &pb.PrepareRecoveryRequestProto{ReqInfo: c.info(epoch, -1), SegmentTxId: proto.Uint64(segment)},
+	return c.call("prepareRecovery", &pb.PrepareRecoveryRequestProto{ReqInfo: c.info(epoch, -1), SegmentTxId: new(segment)},
 		&pb.PrepareRecoveryResponseProto{})
 }
 
 func (c *rpcClient) accept(info *pb.RequestInfoProto, first, last uint64, inProgress bool, url string) string {
 	return c.call("acceptRecovery", &pb.AcceptRecoveryRequestProto{
 		ReqInfo:       info,
-		StateToAccept: &pb.SegmentStateProto{StartTxId: proto.Uint64(first), EndTxId: proto.Uint64(last), IsInProgress: proto.Bool(inProgress)},
-		FromURL:       proto.String(url),
+		StateToAccept: &pb.SegmentStateProto{StartTxId: new(first), EndTxId: new(last), IsInProgress: new(inProgress)},
+		FromURL:       new(url),
 	}, &pb.AcceptRecoveryResponseProto{})
 }
 
 func (c *rpcClient) discard(start uint64) string {
-	return c.call("discardSegments", &pb.DiscardSegmentsRequestProto{Jid: c.id(), StartTxId: proto.Uint64(start)},
+	return c.call("discardSegments", &pb.DiscardSegmentsRequestProto{Jid: c.id(), StartTxId: new(start)},
 		&pb.DiscardSegmentsResponseProto{})
 }
 
 func (c *rpcClient) canRollBack(target int32) string {
 	info := c.storageInfo(nil)
 	return c.call("canRollBack", &pb.CanRollBackRequestProto{
-		Jid: c.id(), Storage: info, PrevStorage: info, TargetLayoutVersion: proto.Int32(target),
+		Jid: c.id(), Storage: info, PrevStorage: info, TargetLayoutVersion: new(target),
 	}, &pb.CanRollBackResponseProto{})
 }
 
@@ -285,7 +285,7 @@ func (c *rpcClient) editsResponse(since uint64, max uint32) (string, *pb.GetJour
 	c.t.Helper()
 	resp := &pb.GetJournaledEditsResponseProto{}
 	answer := c.call("getJournaledEdits", &pb.GetJournaledEditsRequestProto{
-		Jid: c.id(), SinceTxId: proto.Uint64(since), MaxTxns: proto.Uint32(max),
+		Jid: c.id(), SinceTxId: new(since), MaxTxns: new(max),
 	}, resp)
 	return answer, resp
 }

@@ -32,7 +32,7 @@ func TestGoldenResponses(t *testing.T) {
 	jid := c.id()
 	info := func(epoch uint64, committed int64) *pb.RequestInfoProto { return c.info(epoch, committed) }
 	manifest := func(since uint64) *pb.GetEditLogManifestRequestProto {
-		return &pb.GetEditLogManifestRequestProto{Jid: jid, SinceTxId: &since, InProgressOk: proto.Bool(true)}
+		return &pb.GetEditLogManifestRequestProto{Jid: jid, SinceTxId: &since, InProgressOk: new(true)}
 	}
 	canRollBack := func() proto.Message {
 		space := c.storageInfo(nil)
@@ -71,8 +71,8 @@ func TestGoldenResponses(t *testing.T) {
 		{"of disk", "prepareRecovery", func() proto.Message { return prepare(301, 1) }, "0a06080110031801" + "18ac02" + "2002"},
 		{"nothing there", "prepareRecovery", func() proto.Message { return prepare(301, 9) }, "18ac02" + "2002"},
 		{"empty", "acceptRecovery", func() proto.Message {
-			return &pb.AcceptRecoveryRequestProto{ReqInfo: info(301, -1), FromURL: proto.String("x"), StateToAccept: &pb.SegmentStateProto{
-				StartTxId: proto.Uint64(1), EndTxId: proto.Uint64(3), IsInProgress: proto.Bool(true)}}
+			return &pb.AcceptRecoveryRequestProto{ReqInfo: info(301, -1), FromURL: new("x"), StateToAccept: &pb.SegmentStateProto{
+				StartTxId: proto.Uint64(1), EndTxId: proto.Uint64(3), IsInProgress: new(true)}}
 		}, ""},
 		{"accepted", "prepareRecovery", func() proto.Message { return prepare(302, 1) }, "0a06080110031801" + "10ad02" + "18ac02" + "2002"},
 		{"empty", "finalizeLogSegment", func() proto.Message {

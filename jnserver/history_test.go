@@ -16,7 +16,7 @@ func (c *fixedClock) Now() time.Time { return c.now }
 func TestSyncHistory(t *testing.T) {
 	start := time.Unix(1000, 0)
 	clock := &fixedClock{start}
-	n := NewNode(Config{Env: Env{Clock: clock}})
+	n := NewNode(Config{Clock: clock})
 	if got := n.SyncHistory("ns1"); got != nil {
 		t.Errorf("without a batch: %v", got)
 	}

@@ -111,14 +111,14 @@ func newCaller() *journalCallConn {
 			RpcOp: rpcpb.RpcRequestHeaderProto_RPC_FINAL_PACKET.Enum(), CallId: &id, ClientId: make([]byte, 16), RetryCount: proto.Int32(0)})
 		return protowire.AppendBytes(nil, h)
 	}
-	user, _ := proto.Marshal(&rpcpb.IpcConnectionContextProto{UserInfo: &rpcpb.UserInformationProto{EffectiveUser: proto.String("hdfs")},
+	user, _ := proto.Marshal(&rpcpb.IpcConnectionContextProto{UserInfo: &rpcpb.UserInformationProto{EffectiveUser: new("hdfs")},
 		Protocol: proto.String(jnserver.QJournalProtocol)})
 	context := append(header(-3), protowire.AppendBytes(nil, user)...)
 	c.rest = append(binary.BigEndian.AppendUint32([]byte("hrpc\x09\x00\x00"), uint32(len(context))), context...)
-	method, _ := proto.Marshal(&rpcpb.RequestHeaderProto{MethodName: proto.String("journal"),
+	method, _ := proto.Marshal(&rpcpb.RequestHeaderProto{MethodName: new("journal"),
 		DeclaringClassProtocolName: proto.String(jnserver.QJournalProtocol), ClientProtocolVersion: proto.Uint64(1)})
 	const serial, commit, txid = 1<<30 + 1, 1<<30 + 2, 1<<30 + 3
-	request, _ := proto.Marshal(&pb.JournalRequestProto{ReqInfo: &pb.RequestInfoProto{JournalId: &pb.JournalIdProto{Identifier: proto.String("ns1")},
+	request, _ := proto.Marshal(&pb.JournalRequestProto{ReqInfo: &pb.RequestInfoProto{JournalId: &pb.JournalIdProto{Identifier: new("ns1")},
 		Epoch: proto.Uint64(1), IpcSerialNumber: proto.Uint64(serial), CommittedTxId: proto.Uint64(commit)},
 		FirstTxnId: proto.Uint64(txid), NumTxns: proto.Uint32(1), Records: []byte(strings.Repeat("x", 150)), SegmentTxnId: proto.Uint64(firstBenchTxID)})
 	body := append(append(header(7), protowire.AppendBytes(nil, method)...), protowire.AppendBytes(nil, request)...)

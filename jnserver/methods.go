@@ -241,4 +241,4 @@ func requestInfo(c *hadooprpc.Call, r *pb.RequestInfoProto) journal.RequestInfo 
 	}
 }
 
-func protoTxID(t storage.TxID) *uint64 { return proto.Uint64(uint64(t)) }
+func protoTxID(t storage.TxID) *uint64 { return new(uint64(t)) }

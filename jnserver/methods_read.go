@@ -14,7 +14,7 @@ import (
 // This file contains the handlers of read-only calls.
 
 func (n *Node) isFormatted(_ context.Context, c call, _ *pb.IsFormattedRequestProto) (*pb.IsFormattedResponseProto, error) {
-	return &pb.IsFormattedResponseProto{IsFormatted: proto.Bool(c.journal.Snapshot().Formatted())}, nil
+	return &pb.IsFormattedResponseProto{IsFormatted: new(c.journal.Snapshot().Formatted())}, nil
 }
 
 // getJournalState returns the last promised epoch. A NameNode may receive a peer's higher epoch instead (see
@@ -25,12 +25,12 @@ func (n *Node) getJournalState(
 ) (*pb.GetJournalStateResponseProto, error) {
 	epoch, err := c.journal.LastPromisedEpoch()
 	resp := &pb.GetJournalStateResponseProto{
-		LastPromisedEpoch: proto.Uint64(uint64(epoch)),
-		HttpPort:          proto.Uint32(n.cfg.HTTPPort),
-		FromURL:           proto.String(n.cfg.HTTPURL),
+		LastPromisedEpoch: new(uint64(epoch)),
+		HttpPort:          new(n.cfg.HTTPPort),
+		FromURL:           new(n.cfg.HTTPURL),
 	}
 	if fromNameNode(c.Call) {
-		resp.LastPromisedEpoch = proto.Uint64(uint64(max(epoch, n.higherPeerEpoch(c.journal))))
+		resp.LastPromisedEpoch = new(uint64(max(epoch, n.higherPeerEpoch(c.journal))))
 		return resp, err
 	}
 	n.HearPromise(c.journal.ID(), storage.Epoch(pb.KnownPromise(r)))
@@ -78,8 +78,8 @@ func (n *Node) getEditLogManifest(
 	}
 	return &pb.GetEditLogManifestResponseProto{
 		Manifest: &pb.RemoteEditLogManifestProto{Logs: remoteEditLogs(m.Logs), CommittedTxnId: protoTxID(m.Committed)},
-		HttpPort: proto.Uint32(n.cfg.HTTPPort),
-		FromURL:  proto.String(n.cfg.HTTPURL),
+		HttpPort: new(n.cfg.HTTPPort),
+		FromURL:  new(n.cfg.HTTPURL),
 	}, err
 }
 
@@ -88,7 +88,7 @@ func (n *Node) getEditLogManifest(
 func remoteEditLogs(logs []journal.ManifestLog) []*pb.RemoteEditLogProto {
 	messages := make([]pb.RemoteEditLogProto, len(logs))
 	ids := make([]uint64, 2*len(logs))
-	inProgress := map[bool]*bool{false: proto.Bool(false), true: proto.Bool(true)}
+	inProgress := map[bool]*bool{false: new(false), true: new(true)}
 	out := make([]*pb.RemoteEditLogProto, len(logs))
 	for i, l := range logs {
 		ids[2*i], ids[2*i+1] = uint64(l.First), uint64(l.Last)
@@ -108,7 +108,7 @@ func (n *Node) getJournaledEdits(_ context.Context, c call, r *pb.GetJournaledEd
 	if n.cfg.Edits != nil && c.journal.Snapshot().State != storage.NonExistent {
 		n.metrics.recordServedEdits(c.journal.ID(), edits, err)
 	}
-	resp := &pb.GetJournaledEditsResponseProto{TxnCount: proto.Uint32(uint32(edits.Count))}
+	resp := &pb.GetJournaledEditsResponseProto{TxnCount: new(uint32(edits.Count))}
 	if err != nil || edits.Parts == nil {
 		return resp, err
 	}
@@ -120,12 +120,12 @@ func (n *Node) getJournalCTime(
 	_ context.Context, c call, _ *pb.GetJournalCTimeRequestProto,
 ) (*pb.GetJournalCTimeResponseProto, error) {
 	ctime, err := c.journal.CTime()
-	return &pb.GetJournalCTimeResponseProto{ResultCTime: proto.Int64(ctime)}, err
+	return &pb.GetJournalCTimeResponseProto{ResultCTime: new(ctime)}, err
 }
 
 func (n *Node) canRollBack(_ context.Context, c call, r *pb.CanRollBackRequestProto) (*pb.CanRollBackResponseProto, error) {
 	can, err := c.journal.CanRollBack(r.GetTargetLayoutVersion())
-	return &pb.CanRollBackResponseProto{CanRollBack: proto.Bool(can)}, err
+	return &pb.CanRollBackResponseProto{CanRollBack: new(can)}, err
 }
 
 // getStorageInfo returns the journal's storage info, or zeros if the journal is not formatted
@@ -133,9 +133,9 @@ func (n *Node) canRollBack(_ context.Context, c call, r *pb.CanRollBackRequestPr
 func (n *Node) getStorageInfo(_ context.Context, c call, _ *pb.GetStorageInfoRequestProto) (*pb.StorageInfoProto, error) {
 	info := c.journal.Snapshot().Info
 	return &pb.StorageInfoProto{
-		LayoutVersion: proto.Uint32(uint32(info.LayoutVersion)),
-		NamespceID:    proto.Uint32(uint32(info.NamespaceID)),
-		ClusterID:     proto.String(info.ClusterID),
-		CTime:         proto.Uint64(uint64(info.CTime)),
+		LayoutVersion: new(uint32(info.LayoutVersion)),
+		NamespceID:    new(uint32(info.NamespaceID)),
+		ClusterID:     new(info.ClusterID),
+		CTime:         new(uint64(info.CTime)),
 	}, nil
 }

@@ -27,7 +27,7 @@ import (
 // journal ID from each queue key.
 func TestQueues(t *testing.T) {
 	methods := newNode(t, newConfig(memfs.New(), nil)).Protocols()[0].Methods
-	jid := &pb.JournalIdProto{Identifier: proto.String("ns1")}
+	jid := &pb.JournalIdProto{Identifier: new("ns1")}
 	queues := make(map[string]string)
 	for method, request := range map[string]proto.Message{
 		"isFormatted": &pb.IsFormattedRequestProto{Jid: jid},
@@ -176,7 +176,7 @@ func TestRejectSelfCalls(t *testing.T) {
 		c := rpctest.New(t, s, hadooprpc.ClientConfig{Protocol: protocol, User: "hdfs", PingInterval: -1, ClientID: id})
 		return c.Call(t.Context(), method, req, resp)
 	}
-	jid := &pb.JournalIdProto{Identifier: proto.String("ns1")}
+	jid := &pb.JournalIdProto{Identifier: new("ns1")}
 	c := &rpcClient{t: t, jid: "ns1", layoutVersion: 0xffffffbd}
 	jt.Must(t, ask(jnserver.QJournalProtocol, own, "format", &pb.FormatRequestProto{Jid: jid, NsInfo: c.namespace(nil)},
 		&pb.FormatResponseProto{})) // which only NameNodes call
@@ -219,7 +219,7 @@ func TestInterQJournalProtocol(t *testing.T) {
 		s.Register(p)
 	}
 	client := rpctest.New(t, s, hadooprpc.ClientConfig{Protocol: jnserver.InterQJournalProtocol, User: "hdfs", PingInterval: -1})
-	jid := &pb.JournalIdProto{Identifier: proto.String("ns1")}
+	jid := &pb.JournalIdProto{Identifier: new("ns1")}
 	ask := func() *pb.StorageInfoProto {
 		t.Helper()
 		info := &pb.StorageInfoProto{}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
@@ -94,16 +92,16 @@ func (n *Node) prepareRecovery(
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.PrepareRecoveryResponseProto{LastWriterEpoch: proto.Uint64(uint64(prepared.LastWriter))}
+	resp := &pb.PrepareRecoveryResponseProto{LastWriterEpoch: new(uint64(prepared.LastWriter))}
 	if s := prepared.Segment; s != nil {
 		resp.SegmentState = &pb.SegmentStateProto{
 			StartTxId:    protoTxID(s.Start),
 			EndTxId:      protoTxID(s.End),
-			IsInProgress: proto.Bool(s.InProgress),
+			IsInProgress: new(s.InProgress),
 		}
 	}
 	if prepared.HasAccepted {
-		resp.AcceptedInEpoch = proto.Uint64(uint64(prepared.AcceptedIn))
+		resp.AcceptedInEpoch = new(uint64(prepared.AcceptedIn))
 	}
 	if prepared.HasCommitted {
 		resp.LastCommittedTxId = protoTxID(prepared.Committed)

@@ -67,7 +67,7 @@ func (w *writerTracker) forJournal(jid string) *writerState {
 
 func newWriterState() *writerState {
 	const reason = "no NameNode has started a segment here since the node started; waiting for the next roll"
-	return &writerState{participation: participation{Reason: reason}}
+	return &writerState{Reason: reason}
 }
 
 func (w *writerTracker) forget(jid string) {

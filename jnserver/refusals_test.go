@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
@@ -28,7 +26,7 @@ func TestRefusalsBounded(t *testing.T) {
 	for i := range causes {
 		word := strings.Repeat(string(rune('A'+i)), 10000)
 		for range 2 {
-			_ = c.newEpoch(1, func(s *storageInfoProto) { s.ClusterID = proto.String(word) })
+			_ = c.newEpoch(1, func(s *storageInfoProto) { s.ClusterID = new(word) })
 		}
 	}
 	h := n.Health()[0]

@@ -211,7 +211,7 @@ func readCapture(t *testing.T, name string) []capturedCall {
 	text, err := os.ReadFile(name)
 	jt.Must(t, err)
 	var out []capturedCall
-	for _, line := range strings.Split(string(text), "\n") {
+	for line := range strings.SplitSeq(string(text), "\n") {
 		status, rest, ok := strings.Cut(line, " ")
 		if section, found := strings.CutPrefix(line, "## "); found {
 			out = append(out, capturedCall{label: "## " + section})

@@ -207,7 +207,7 @@ func startupCall(t *testing.T, c *rpcClient, label string) string {
 	case "manifest":
 		resp := &pb.GetEditLogManifestResponseProto{}
 		answer := c.call("getEditLogManifest", &pb.GetEditLogManifestRequestProto{
-			Jid: c.id(), SinceTxId: proto.Uint64(1), InProgressOk: proto.Bool(true),
+			Jid: c.id(), SinceTxId: proto.Uint64(1), InProgressOk: new(true),
 		}, resp)
 		if strings.HasPrefix(answer, "FAIL") {
 			return answer

@@ -7,8 +7,6 @@ import (
 	"path"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/internal/base/javaerr"
 	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
@@ -69,9 +67,9 @@ func (n *Node) closedJournalState(jid, nsID string) (resp *pb.GetJournalStateRes
 	}
 	c, err := n.readClosedJournal(root)
 	resp = &pb.GetJournalStateResponseProto{
-		LastPromisedEpoch: proto.Uint64(uint64(c.Promised)),
-		HttpPort:          proto.Uint32(n.cfg.HTTPPort),
-		FromURL:           proto.String(n.cfg.HTTPURL),
+		LastPromisedEpoch: new(uint64(c.Promised)),
+		HttpPort:          new(n.cfg.HTTPPort),
+		FromURL:           new(n.cfg.HTTPURL),
 	}
 	var last storage.TxID // a lower bound, because the in-progress segment is not scanned
 	for _, s := range c.Segments {

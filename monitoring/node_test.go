@@ -140,7 +140,7 @@ func (n *node) startWriter(t *testing.T) {
 	running.Go(func() {
 		for next := uint64(2); ; next++ {
 			info := c.NextRequestInfo()
-			info.CommittedTxId = proto.Uint64(next - 1)
+			info.CommittedTxId = new(next - 1)
 			err := c.Call("journal", &pb.JournalRequestProto{ReqInfo: info, FirstTxnId: &next, NumTxns: proto.Uint32(1),
 				Records: nodetest.Frames(next, 1, 100), SegmentTxnId: proto.Uint64(1)}, &pb.JournalResponseProto{})
 			select {

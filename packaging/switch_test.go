@@ -108,7 +108,7 @@ func TestSwitchStopsWithoutShadowDropIn(t *testing.T) {
 // TestUninstallFailsIfJavaStaysEnabled: uninstall fails if the Java JournalNode must not start but cannot be disabled.
 func TestUninstallFailsIfJavaStaysEnabled(t *testing.T) {
 	script := "switch_marker=" + filepath.Join(t.TempDir(), "missing") + "\n"
-	for _, name := range strings.Fields(`effective_unit runs_this_binary stop_service list_enable_links has_java_service
+	for name := range strings.FieldsSeq(`effective_unit runs_this_binary stop_service list_enable_links has_java_service
 		service_uses_gojn save_unit_if_edited remove_units reload_systemd`) {
 		script += name + "() { true; }\n"
 	}

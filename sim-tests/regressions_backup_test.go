@@ -39,7 +39,7 @@ func TestBackupAndFollowRegressions(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := History{Site: Site{Nodes: 3, ScrubEvery: 10 * time.Second, StaysDown: -1}, Steps: steps}
+			h := History{Nodes: 3, ScrubEvery: 10 * time.Second, StaysDown: -1, Steps: steps}
 			if r := run(t, h, nil); r.Rule != "" {
 				t.Error(describe(h, r))
 			}
@@ -53,7 +53,7 @@ func TestBackupDuringRepair(t *testing.T) {
 	torn := stepBy(0, Write, Mishap{Node: nodeB, Call: Journal, Fate: PowerOff, Op: 3})
 	torn.N, torn.Pick = 5, 184
 	// The seed tears the batch, and the Pick holds the backup after the manifests.
-	h := History{Seed: 11085, Site: Site{Nodes: 5, ScrubEvery: time.Minute, StaysDown: -1}, Steps: []Step{
+	h := History{Seed: 11085, Nodes: 5, ScrubEvery: time.Minute, StaysDown: -1, Steps: []Step{
 		stepBy(1, Activate), stepBy(0, Activate, lostFrom(nodeA, First), lostFrom(nodeC, First)), torn, stepOn(nodeB, Start),
 		{Kind: Backup, N: 2, Pick: 0x4a80f86bb5aa2f7b},
 	}}

@@ -128,7 +128,7 @@ func TestNodeUnawareOfFailoverOffersDroppedBatch(t *testing.T) {
 	missed := []Step{stepBy(0, Activate), stepBy(2, Tail), stepBy(0, Write, lostFrom(nodeA, First), lostFrom(nodeB, First)),
 		stepBy(1, Activate, lostFrom(nodeC, First))}
 	for want, then := range map[int][]Step{1: {stepBy(2, Tail)}, 0: {stepBy(1, Write), stepBy(2, Tail)}} {
-		h := History{Site: Site{Nodes: 3, Tailing: true, ScrubEvery: 10 * time.Second, StaysDown: -1}, Steps: slices.Concat(missed, then)}
+		h := History{Nodes: 3, Tailing: true, ScrubEvery: 10 * time.Second, StaysDown: -1, Steps: slices.Concat(missed, then)}
 		r := run(t, h, nil)
 		if got := r.Counts[cannotKnow+errUnawareNode.Error()]; r.Rule != "" || got != want {
 			t.Errorf("excused %d times, want %d\n%s", got, want, describe(h, r))

@@ -154,7 +154,7 @@ func (m *member) acceptsNewEpoch() (bool, string) {
 	c := nodetest.Dial(m.t, m.process.rpc, "ns1")
 	state, err := c.State()
 	nodetest.Must(m.t, err)
-	err = c.Call("newEpoch", &pb.NewEpochRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Epoch: proto.Uint64(state.GetLastPromisedEpoch() + 1)},
+	err = c.Call("newEpoch", &pb.NewEpochRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Epoch: new(state.GetLastPromisedEpoch() + 1)},
 		&pb.NewEpochResponseProto{})
 	if err != nil {
 		return false, err.Error()

@@ -242,7 +242,7 @@ func (b *backupRun) maintain(state *journalBackup, r *backupResult) {
 	saved := r.Saved
 	go func() {
 		notes, err := b.maintainer.afterRound(saved)
-		done <- backupResult{Saved: backup.Saved{Notes: notes}, Error: errorText(err)}
+		done <- backupResult{Notes: notes, Error: errorText(err)}
 	}()
 	var timeout <-chan time.Time
 	if b.interval > 0 {

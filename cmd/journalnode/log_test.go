@@ -32,7 +32,7 @@ func TestStartFailure_Log(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		args := []string{"-Dhadoop.log.dir=" + dir, "-Dhadoop.log.file=jn.log"}
-		for _, key := range strings.Fields(c.keys) {
+		for key := range strings.FieldsSeq(c.keys) {
 			args = append(args, "-D"+key)
 		}
 		if c.more != "" {

@@ -28,7 +28,7 @@ func TestKilledUnderWrites(t *testing.T) {
 		}
 	}()
 	last := uint64(batch)
-	for n := 0; n < killAfter; n++ {
+	for range killAfter {
 		last = <-acked
 	}
 	nodetest.Must(t, p.cmd.Process.Signal(syscall.SIGKILL))

@@ -65,7 +65,7 @@ func (c client) write(ctx context.Context, load workload, channels ...string) (t
 // parseTiming parses a list of durations in nanoseconds: the total, followed by one for each call.
 func parseTiming(text string) (timing, error) {
 	var all []time.Duration
-	for _, field := range strings.Fields(text) {
+	for field := range strings.FieldsSeq(text) {
 		ns, err := strconv.ParseInt(field, 10, 64)
 		if err != nil {
 			return timing{}, err

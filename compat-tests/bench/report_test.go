@@ -12,8 +12,8 @@ import (
 // singleValueRow returns a row with a single round of a single quantity.
 func singleValueRow(name string, of quantity, ours, java float64) row {
 	return row{
-		scenario: scenario{name: name, concurrency: 1},
-		series:   map[quantity]series{of: {Gojn: []float64{ours}, Java: []float64{java}}},
+		name: name, concurrency: 1,
+		series: map[quantity]series{of: {Gojn: []float64{ours}, Java: []float64{java}}},
 	}
 }
 
@@ -178,7 +178,7 @@ func TestFailures_ManyJournals(t *testing.T) {
 func TestMarkdown(t *testing.T) {
 	r := report{
 		rows: []row{singleValueRow("heartbeat", p50, 101, 100), singleValueRow("start to first answer", start, 40, 2000), {
-			scenario: scenario{name: nativePrefix + "8 journals", group: nativeClient, concurrency: 8},
+			name: nativePrefix + "8 journals", group: nativeClient, concurrency: 8,
 			series: map[quantity]series{
 				p50:     {Gojn: []float64{120}, Java: []float64{240}, Baseline: []float64{100}},
 				p99:     {Gojn: []float64{900}, Java: []float64{800}, Baseline: []float64{200}},

@@ -222,7 +222,7 @@ type soleWriter struct {
 
 // openSoleWriter formats a journal on the given nodes, and opens its first segment.
 func openSoleWriter(ctx context.Context, addresses ...string) (*soleWriter, error) {
-	w := &soleWriter{Writer: wire.Writer{Journal: "slow", Namespace: namespace, Nodes: addresses}}
+	w := &soleWriter{Journal: "slow", Namespace: namespace, Nodes: addresses}
 	for i := range addresses {
 		w.Reach = append(w.Reach, i)
 	}

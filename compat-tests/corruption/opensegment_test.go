@@ -246,10 +246,9 @@ func TestCorruption_FencedWriterAtWipedNode(t *testing.T) {
 	q.Start(nodeset.NodeA)
 
 	old.Reach = []int{nodeset.NodeA, nodeset.NodeB}
-	var refused *wire.RemoteError
 	if err := old.Start(q.Ctx, 11); err == nil {
 		t.Fatalf("the fenced writer has started a segment on A and B; error of writing 11-15 a second time: %v", q.WriteBatch(old, 11, 15))
-	} else if !errors.As(err, &refused) {
+	} else if _, ok := errors.AsType[*wire.RemoteError](err); !ok {
 		t.Fatalf("A has not refused: %v", err)
 	}
 

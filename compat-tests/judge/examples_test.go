@@ -29,7 +29,7 @@ func without(node int) history.Mishap { return hit(node, history.First, history.
 // example returns a history that activates a NameNode and then runs the steps in rest.
 func example(tailing bool, rest steps) history.History {
 	return history.History{
-		Site:  history.Site{Nodes: nodeCount, Tailing: tailing, ScrubEvery: time.Hour, StaysDown: -1},
+		Nodes: nodeCount, Tailing: tailing, ScrubEvery: time.Hour, StaysDown: -1,
 		Steps: slices.Concat(steps{by(0, history.Activate)}, rest),
 	}
 }

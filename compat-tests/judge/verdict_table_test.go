@@ -13,12 +13,12 @@ import (
 
 func TestVerdicts(t *testing.T) {
 	var (
-		served      = answer{call: call{Served: true}}
-		lost        = answer{call: call{Lost: true, Error: "the call is lost"}}
-		refused     = answer{call: call{Error: "no"}}
-		silent      = answer{call: call{Silent: true}}
-		javaRefuses = answer{call: call{Method: "prepareRecovery", Error: "no"}}
-		abstains    = answer{call: call{Method: "prepareRecovery", Error: "no"}, Excuse: noVote}
+		served      = answer{Served: true}
+		lost        = answer{Lost: true, Error: "the call is lost"}
+		refused     = answer{Error: "no"}
+		silent      = answer{Silent: true}
+		javaRefuses = answer{Method: "prepareRecovery", Error: "no"}
+		abstains    = answer{Method: "prepareRecovery", Error: "no", Excuse: noVote}
 	)
 	active := func(txid int64, answers ...answer) outcome {
 		return outcome{Action: "activate", State: done, Acknowledged: []edit{{TxID: txid}}, Answers: answers}

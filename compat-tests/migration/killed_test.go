@@ -19,7 +19,7 @@ func TestSwap_KilledUnderLoad(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		j := &swapJournal{ctx: ctx, jid: state.name, ns: state.namespace(site.Install.Release)}
 		w := &swapRun{
-			swap: swap{t: t, ctx: ctx, site: site, states: []swapState{state}},
+			t: t, ctx: ctx, site: site, states: []swapState{state},
 			name: "original", edits: filepath.Join(site.Dir, "original"), journals: map[string]*swapJournal{state.name: j},
 		}
 		kinds := []hadoop.Kind{hadoop.Java, harness.KindUnderTest()}

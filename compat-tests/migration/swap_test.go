@@ -216,8 +216,7 @@ func (w *swapRun) queryAll(name string, node *hadoop.JournalNode, work func(swap
 			return nil // compare decides whether this is expected.
 		}
 		err = j.do(n, work(state))
-		var refused *wire.RemoteError
-		if errors.As(err, &refused) {
+		if _, ok := errors.AsType[*wire.RemoteError](err); ok {
 			w.add(state.name, queryResult{name + " work", "FAIL " + err.Error()})
 			return nil // compare decides whether this is expected.
 		}

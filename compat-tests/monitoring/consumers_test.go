@@ -57,7 +57,7 @@ func checkConsumers(t *testing.T, ctx context.Context, ours, java *hadoop.Journa
 			t.Errorf("%s: ours has %d, Java %d", bean, len(ours), len(java))
 			continue
 		}
-		for _, attribute := range strings.Fields(attributes) {
+		for attribute := range strings.FieldsSeq(attributes) {
 			if numericAttribute(ours[0], attribute) == nil {
 				t.Errorf("%s has no number %s; Java's is %v", bean, attribute, numericAttribute(java[0], attribute))
 			}

@@ -61,7 +61,7 @@ type outcome struct {
 // a random subset.
 func runPowerCuts(t *testing.T, p program, fs fileSystem, play scenario, most int) outcome {
 	c := newCluster(t, p, play.nodes)
-	h := &history{cluster: c, reach: c.all, state: state{kept: 1, edits: make([][]byte, 1)}}
+	h := &history{cluster: c, reach: c.all, kept: 1, edits: make([][]byte, 1)}
 	for range c.all {
 		h.acked = append(h.acked, ackedState{segments: map[int64]segment{}})
 	}

@@ -27,14 +27,14 @@ func TestMain(m *testing.M) {
 const diskSize = 320 << 20 // XFS needs 300 MiB
 
 var (
-	ext4        = fileSystem{Layout: slowdisk.Layout{Size: diskSize, Mkfs: slowdisk.Ext4()}, name: "ext4"}
+	ext4        = fileSystem{Size: diskSize, Mkfs: slowdisk.Ext4(), name: "ext4"}
 	fileSystems = []fileSystem{
 		ext4,
 		{Layout: ext4.Layout, name: "ext4 after e2fsck", fsck: true},
-		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: slowdisk.Ext4("-O", "inline_data")}, name: "ext4 with inline_data"},
-		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: slowdisk.Ext4("-O", "fast_commit")}, name: "ext4 with fast_commit"},
-		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: []string{"mkfs.xfs", "-q", "-f", "-K"}}, name: "XFS"},
-		{Layout: slowdisk.Layout{Size: diskSize, Mkfs: []string{"mkfs.btrfs", "-q", "-f", "-K"}}, name: "btrfs"},
+		{Size: diskSize, Mkfs: slowdisk.Ext4("-O", "inline_data"), name: "ext4 with inline_data"},
+		{Size: diskSize, Mkfs: slowdisk.Ext4("-O", "fast_commit"), name: "ext4 with fast_commit"},
+		{Size: diskSize, Mkfs: []string{"mkfs.xfs", "-q", "-f", "-K"}, name: "XFS"},
+		{Size: diskSize, Mkfs: []string{"mkfs.btrfs", "-q", "-f", "-K"}, name: "btrfs"},
 	}
 )
 

@@ -130,7 +130,7 @@ func probeRPC(ctx context.Context, address string, who *kerberos.Login, as, prot
 		return err.Error()
 	}
 	defer client.Close()
-	jid := &pb.JournalIdProto{Identifier: proto.String("asked")}
+	jid := &pb.JournalIdProto{Identifier: new("asked")}
 	if protocol == nodeset.InterQJournal {
 		err = client.Call(ctx, "getEditLogManifestFromJournal", &pb.GetEditLogManifestRequestProto{Jid: jid, SinceTxId: proto.Uint64(1)},
 			&pb.GetEditLogManifestResponseProto{})

@@ -66,7 +66,7 @@ func timeGapFill(t *testing.T, ctx context.Context, site *hadoop.Site, round int
 	_, err := conn.Call("isFormatted", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
 	check(t, err)
 	check(t, conn.Close())
-	s := &scenarios.SyncCluster{Set: nodeset.Set{T: t, Ctx: ctx, Nodes: []*hadoop.JournalNode{source, target}}, Site: site}
+	s := &scenarios.SyncCluster{T: t, Ctx: ctx, Nodes: []*hadoop.JournalNode{source, target}, Site: site}
 	s.Await(name, func() string {
 		if n := len(s.Finalized(target)); n < gapSegments {
 			return fmt.Sprintf("%d segments\n%s", n, target.Tail(10))

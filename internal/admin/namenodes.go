@@ -177,12 +177,11 @@ func (c *Cluster) dial(ctx context.Context, address string) (net.Conn, error) {
 // address, if known, even when the connection fails.
 func (c *Cluster) probePort(ctx context.Context, address string) (netip.Addr, error) {
 	var remote net.Addr
-	var op *net.OpError
 	conn, err := c.dial(ctx, address)
 	if err == nil {
 		remote = conn.RemoteAddr()
 		_ = conn.Close() // nothing was sent
-	} else if errors.As(err, &op) {
+	} else if op, ok := errors.AsType[*net.OpError](err); ok {
 		remote = op.Addr
 	}
 	tcp, _ := remote.(*net.TCPAddr)

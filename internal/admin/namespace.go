@@ -36,7 +36,7 @@ func (n Namespace) String() string {
 func (n Namespace) Differs(o Namespace) bool { return n.version().Foreign(o.version()) }
 
 func (n Namespace) version() quorum.Version {
-	return quorum.Version{StorageInfo: storage.StorageInfo{NamespaceID: n.ID, ClusterID: n.ClusterID}}
+	return quorum.Version{NamespaceID: n.ID, ClusterID: n.ClusterID}
 }
 
 // NamespaceOf returns the namespace recorded in a VERSION file.

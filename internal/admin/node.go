@@ -179,7 +179,7 @@ func (n Node) NodeJournals() quorum.NodeJournals {
 	if n.Error != "" || h.OpenError != "" {
 		return quorum.NodeJournals{Name: n.Address, Silent: true}
 	}
-	s := storage.Summary{Namespace: storage.Namespace{NamespaceID: n.Namespace.ID, ClusterID: n.Namespace.ClusterID},
+	s := storage.Summary{NamespaceID: n.Namespace.ID, ClusterID: n.Namespace.ClusterID,
 		Votes: n.Votes, Promised: n.Promised, Writer: n.Writer, First: n.Segment, Last: max(n.Last, n.Segment)}
 	if count := len(n.Segments); count > 0 {
 		s.First = n.Segments[0].First

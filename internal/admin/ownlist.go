@@ -117,9 +117,9 @@ func parseJournalStatus(status string) (addresses []netip.AddrPort) {
 		return nil
 	}
 	for address := range strings.SplitSeq(managers[0][1], ", ") {
-		colon := strings.LastIndex(address, ":") // Hadoop prints IPv6 addresses without brackets
-		ip, badIP := netip.ParseAddr(address[:max(colon, 0)])
-		port, badPort := strconv.ParseUint(address[colon+1:], 10, 16)
+		host, number, _ := strings.CutLast(address, ":") // Hadoop prints IPv6 addresses without brackets
+		ip, badIP := netip.ParseAddr(host)
+		port, badPort := strconv.ParseUint(number, 10, 16)
 		if badIP != nil || badPort != nil {
 			return nil
 		}

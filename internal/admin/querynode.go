@@ -262,8 +262,7 @@ func (c *Cluster) findHTTP(ctx context.Context, n Node) (servlet.Client, error) 
 		}
 		firstErr = cmp.Or(firstErr, err)
 	}
-	var urlErr *url.Error
-	if errors.As(firstErr, &urlErr) {
+	if urlErr, ok := errors.AsType[*url.Error](firstErr); ok {
 		firstErr = urlErr.Err // omit the long URL from the message
 	}
 	if firstErr != nil {

@@ -22,7 +22,7 @@ func TestVolatileJournals(t *testing.T) {
 	} {
 		mem := memfs.New()
 		mem.SetInfo(vfs.FSInfo{Kind: c.kind, FreeBytes: 1 << 40, TotalBytes: 1 << 40})
-		earlier := jnserver.NewNode(jnserver.Config{EditsDir: c.dir, Env: jnserver.Env{FS: mem, Clock: systemClock{}, LockOwner: "1@here"}})
+		earlier := jnserver.NewNode(jnserver.Config{EditsDir: c.dir, FS: mem, Clock: systemClock{}, LockOwner: "1@here"})
 		nodetest.Must(t, earlier.FormatLikePeer("j1", "", storagetest.FixtureInfo))
 		nodetest.Must(t, earlier.Close())
 		n := startNodeOn(t, mem, nodetest.With(nodetest.Loopback(""), editsDirKey, c.dir))

@@ -3,8 +3,6 @@ package daemon
 import (
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver/health"
 	pb "gojn/qjournalpb"
@@ -29,7 +27,7 @@ func writeSegments(t *testing.T, n *node) *nodetest.Client {
 }
 
 func requestManifest(c *nodetest.Client, from uint64) {
-	c.Must(c.Call("getEditLogManifest", &pb.GetEditLogManifestRequestProto{Jid: c.ID(), SinceTxId: proto.Uint64(from)},
+	c.Must(c.Call("getEditLogManifest", &pb.GetEditLogManifestRequestProto{Jid: c.ID(), SinceTxId: new(from)},
 		&pb.GetEditLogManifestResponseProto{}))
 }
 

@@ -265,7 +265,7 @@ func TestHealthReportsWriterFromOtherCluster(t *testing.T) {
 	c := nodetest.Dial(t, n.addr(), "ns1")
 	c.Write(3, 10)
 	other := nodetest.Namespace()
-	other.StorageInfo.ClusterID = proto.String("CID-other")
+	other.StorageInfo.ClusterID = new("CID-other")
 	err := c.Call("newEpoch", &pb.NewEpochRequestProto{Jid: c.ID(), NsInfo: other, Epoch: proto.Uint64(7)}, &pb.NewEpochResponseProto{})
 	if err == nil {
 		t.Fatal("promised to another cluster")

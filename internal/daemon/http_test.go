@@ -185,8 +185,7 @@ func TestHTTPS_InvalidKeystores(t *testing.T) {
 		if c.client != nil {
 			file = "ssl-client.xml:"
 		}
-		var key *hadoopconf.KeyError
-		if !errors.As(err, &key) {
+		if _, ok := errors.AsType[*hadoopconf.KeyError](err); !ok {
 			t.Errorf("%s: %v (%T)", name, err, err)
 			continue
 		}

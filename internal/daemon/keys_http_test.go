@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/hadooprpc"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
@@ -50,7 +48,7 @@ func testTransferTimeoutSetting(t *testing.T) {
 	nodetest.Must(t, c.Format())
 	c.NewEpoch()
 	err := c.Call("acceptRecovery", &pb.AcceptRecoveryRequestProto{ReqInfo: c.NextRequestInfo(), StateToAccept: nodetest.SegmentState(1, 3, true),
-		FromURL: proto.String("http://" + silent.Addr().String() + "/getJournal?jid=j1&segmentTxId=1")}, &pb.AcceptRecoveryResponseProto{})
+		FromURL: new("http://" + silent.Addr().String() + "/getJournal?jid=j1&segmentTxId=1")}, &pb.AcceptRecoveryResponseProto{})
 	var remote *hadooprpc.RemoteError
 	if !errors.As(err, &remote) || remote.Class != "java.net.SocketTimeoutException" {
 		t.Errorf("%v", err)

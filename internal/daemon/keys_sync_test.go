@@ -121,7 +121,7 @@ func TestKey_SyncInterval(t *testing.T) {
 func TestKey_EditLogTransferTimeout(t *testing.T) {
 	silent := nodetest.Listen(t)
 	peer := fakePeer(t, func() *pb.GetEditLogManifestResponseProto {
-		return &pb.GetEditLogManifestResponseProto{HttpPort: proto.Uint32(uint32(silent.Addr().(*net.TCPAddr).Port)),
+		return &pb.GetEditLogManifestResponseProto{HttpPort: new(uint32(silent.Addr().(*net.TCPAddr).Port)),
 			Manifest: &pb.RemoteEditLogManifestProto{Logs: []*pb.RemoteEditLogProto{{StartTxId: proto.Uint64(1), EndTxId: proto.Uint64(4)}}}}
 	})
 	n, _ := startLaggingNode(t, peer, "dfs.edit.log.transfer.timeout", "50")

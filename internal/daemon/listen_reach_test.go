@@ -14,7 +14,7 @@ import (
 type literalResolver struct{}
 
 func (literalResolver) LookupNetIP(_ context.Context, _, name string) (found []netip.Addr, _ error) {
-	for _, word := range strings.Fields(name) {
+	for word := range strings.FieldsSeq(name) {
 		found = append(found, netip.MustParseAddr(word))
 	}
 	return found, nil

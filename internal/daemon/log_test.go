@@ -25,7 +25,7 @@ func TestLongClientStringsAreTruncated(t *testing.T) {
 	other.StorageInfo.NamespceID, other.StorageInfo.ClusterID, other.SoftwareVersion = proto.Uint32(0), &long, &long
 	state := nodetest.SegmentState(1, 5, true)
 	for name, err := range map[string]error{
-		"format": c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: other, Force: proto.Bool(true)}, &pb.FormatResponseProto{}),
+		"format": c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: other, Force: new(true)}, &pb.FormatResponseProto{}),
 		"accept": c.Accept(state, "http://127.0.0.1:1/"+long),
 		"a long journal": c.Call("format", &pb.FormatRequestProto{Jid: &pb.JournalIdProto{Identifier: &long}, NsInfo: nodetest.Namespace()},
 			&pb.FormatResponseProto{}),

@@ -22,7 +22,7 @@ const rpcStallTimeout = 2 * time.Minute
 func newRPCServer(
 	s *hadoopconf.JournalNode, node *jnserver.Node, metrics *monitor.RPCMetrics, log *slog.Logger,
 ) *hadooprpc.Server {
-	server := &hadooprpc.Server{Config: hadooprpc.Config{
+	server := &hadooprpc.Server{
 		MaxFrame:         s.RPC.MaxDataLength,
 		MaxResponseWarn:  max(1, s.RPC.MaxResponseWarn), // like 0 in Hadoop, 1 logs every response
 		Handlers:         s.HandlerCount,
@@ -34,7 +34,7 @@ func newRPCServer(
 		PurgeInterval:    s.RPC.PurgeInterval,
 		StallTimeout:     rpcStallTimeout,
 		Logger:           logging.Named(log, logging.RPCServer),
-	}}
+	}
 	if limit, err := descriptorLimit(); err == nil {
 		server.MakeRoomAt = maxRPCConnections(limit)
 	}

@@ -126,7 +126,7 @@ func TestRPCBeansCountRejectedConnections(t *testing.T) {
 	nodetest.Must(t, err)
 	defer func() { _ = as.Close() }()
 	// Acting for another user is refused (Java ProxyUsers.authorize).
-	user := &rpcpb.UserInformationProto{EffectiveUser: proto.String("a"), RealUser: proto.String("b")}
+	user := &rpcpb.UserInformationProto{EffectiveUser: new("a"), RealUser: new("b")}
 	_, err = as.Write(contextBytes(t, &rpcpb.IpcConnectionContextProto{UserInfo: user}))
 	nodetest.Must(t, err)
 	nodetest.Poll(t, "the refusal counts", func() bool {

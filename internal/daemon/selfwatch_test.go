@@ -174,9 +174,9 @@ func TestStartLogsEmptyMetadataFiles(t *testing.T) {
 func TestHealthReportsMismatchedClusterID(t *testing.T) {
 	q := newThreeNodeCluster(t)
 	other := nodetest.Namespace()
-	other.StorageInfo.ClusterID = proto.String("CID-other")
+	other.StorageInfo.ClusterID = new("CID-other")
 	format := func(c *nodetest.Client, as *pb.NamespaceInfoProto) {
-		c.Must(c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: as, Force: proto.Bool(true)}, &pb.FormatResponseProto{}))
+		c.Must(c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: as, Force: new(true)}, &pb.FormatResponseProto{}))
 	}
 	c := q.clients[0]
 	format(c, other)
@@ -241,7 +241,7 @@ func TestHealthRaisesNoFalseAlarms(t *testing.T) {
 		c.Must(c.Journal(tx+1, tx+1, 1, 10))
 		c.Must(c.Purge(tx - 2))
 	}
-	c.Must(c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Force: proto.Bool(true)}, &pb.FormatResponseProto{}))
+	c.Must(c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Force: new(true)}, &pb.FormatResponseProto{}))
 }
 
 // TestNodeRecoversAfterAllSegmentsAreDeleted: if all segments of a running node are deleted, the node is degraded.

@@ -71,7 +71,7 @@ func TestUnconfiguredJournal_IsMonitoredWhileClosed(t *testing.T) {
 		open = journalMetrics(t, n, "ns1.bak")
 		return slices.Contains(open, `gojn_journal_segments{,state="damaged"} 0`)
 	})
-	for _, name := range strings.Fields(`oldest_txid votes last_written_txid committed_txid lag_transactions promised_epoch writer_epoch
+	for name := range strings.FieldsSeq(`oldest_txid votes last_written_txid committed_txid lag_transactions promised_epoch writer_epoch
 		reserve_bytes segments{,state="finalized" segments{,state="in_progress" healthy`) {
 		i := slices.IndexFunc(open, func(line string) bool { return strings.HasPrefix(line, "gojn_journal_"+name) })
 		if i < 0 || !slices.Contains(closed, open[i]) {

@@ -7,17 +7,16 @@ import (
 
 	"gojn/internal/monitor/peerwatch"
 	"gojn/jnserver"
-	"gojn/servlet"
 )
 
 // TestNodeInQuorum: a node is in the quorum if startup is not waiting for a disk and every journal that a majority can
 // serve is in the quorum.
 func TestNodeInQuorum(t *testing.T) {
 	now := time.UnixMilli(1e12)
-	writes := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "a", InQuorum: true,
-		Reason: "the active NameNode's segment 7 is open here"}}
-	waits := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "b", Reason: "not known yet"}}
-	unserved := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "c", Reason: "not formatted"}, NoUsableMajority: true}
+	writes := peerwatch.Journal{JournalID: "a", InQuorum: true,
+		Reason: "the active NameNode's segment 7 is open here"}
+	waits := peerwatch.Journal{JournalID: "b", Reason: "not known yet"}
+	unserved := peerwatch.Journal{JournalID: "c", Reason: "not formatted", NoUsableMajority: true}
 	refused := jnserver.TurnedAway{JournalID: "x", Client: "10.0.0.1", At: now.Add(-time.Minute)}
 	late := refused
 	late.At = now.Add(-rejectedWriteTTL)

@@ -11,7 +11,7 @@ import (
 
 // TestCountSegments: each segment is counted once, so a damaged segment is not also counted as finalized.
 func TestCountSegments(t *testing.T) {
-	got := countSegments(&ScrapedJournal{Journal: health.Journal{Sync: &health.Sync{MissingSegments: 2}}, Snapshot: &journal.Snapshot{
+	got := countSegments(&ScrapedJournal{Sync: &health.Sync{MissingSegments: 2}, Snapshot: &journal.Snapshot{
 		State:    storage.Normal,
 		Segments: []storage.Segment{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d", InProgress: true}},
 		Bad:      []journal.BadSegment{{Name: "b"}},

@@ -90,7 +90,7 @@ func (c *Cookies) write(w http.ResponseWriter, r *http.Request, value string, en
 // expired, and was issued for the given kind of authentication.
 func (c *Cookies) read(r *http.Request, kind HTTPAuthKind) (HTTPUser, bool) {
 	for _, cookie := range r.CookiesNamed(cookieName) {
-		text, signature, ok := cutLast(cookie.Value, "&s=")
+		text, signature, ok := strings.CutLast(cookie.Value, "&s=")
 		if !ok || !hmac.Equal([]byte(signature), []byte(c.sign(text))) {
 			continue
 		}
@@ -113,11 +113,4 @@ func (c *Cookies) read(r *http.Request, kind HTTPAuthKind) (HTTPUser, bool) {
 func (c *Cookies) isFuture(end string) bool {
 	ms, err := strconv.ParseInt(end, 10, 64)
 	return err == nil && c.now().UnixMilli() <= ms
-}
-
-func cutLast(s, separator string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, separator); i >= 0 {
-		return s[:i], s[i+len(separator):], true
-	}
-	return s, "", false
 }

@@ -17,7 +17,7 @@ import (
 func TestLoginAuditIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		log := logging.New(logging.Config{Appender: logging.Appender{Format: logging.Hadoop, Pattern: "%c %m%n"}}, &out)
+		log := logging.New(logging.Config{Format: logging.Hadoop, Pattern: "%c %m%n"}, &out)
 		audit := newLoginAudit(log.Logger(), compat.Version{3, 4, 2})
 		forged := "\nforged" + strings.Repeat("x", 10_000)
 		for i := range 3 * maxLogKeys {

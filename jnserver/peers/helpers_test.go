@@ -174,9 +174,9 @@ func (n *fakeNode) getEditLogManifest(_ context.Context, c *hadooprpc.Call, r *p
 	if n.inProgress && r.GetInProgressOk() {
 		m.Logs = append(m.Logs, manifestEntry(next, next-1, true)) // how Java lists an empty open segment
 	}
-	resp := &pb.GetEditLogManifestResponseProto{Manifest: m, HttpPort: proto.Uint32(n.port)}
+	resp := &pb.GetEditLogManifestResponseProto{Manifest: m, HttpPort: new(n.port)}
 	if n.from != "" {
-		resp.FromURL = proto.String(n.from)
+		resp.FromURL = new(n.from)
 	}
 	return resp, nil
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"google.golang.org/protobuf/proto"
-
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 )
@@ -53,7 +51,7 @@ func (p *Peers) manifest(ctx context.Context, peer Peer, j Journal, since storag
 
 func (j Journal) manifestRequest(since storage.TxID, inProgress bool) *pb.GetEditLogManifestRequestProto {
 	return &pb.GetEditLogManifestRequestProto{
-		Jid: j.id(), NameServiceId: j.nameservice(), SinceTxId: proto.Uint64(uint64(since)), InProgressOk: &inProgress,
+		Jid: j.id(), NameServiceId: j.nameservice(), SinceTxId: new(uint64(since)), InProgressOk: &inProgress,
 	}
 }
 

@@ -9,8 +9,6 @@ import (
 	"net/url"
 	"strconv"
 
-	"google.golang.org/protobuf/proto"
-
 	"gojn/hadooprpc"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
@@ -87,7 +85,7 @@ func isUnsupported(err error) bool {
 		remote.Class == hadooprpc.ClassNoSuchMethod || remote.Class == hadooprpc.ClassAuthorization)
 }
 
-func (j Journal) id() *pb.JournalIdProto { return &pb.JournalIdProto{Identifier: proto.String(j.ID)} }
+func (j Journal) id() *pb.JournalIdProto { return &pb.JournalIdProto{Identifier: new(j.ID)} }
 
 func (j Journal) nameservice() *string {
 	if j.Nameservice == "" {

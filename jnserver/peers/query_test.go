@@ -19,7 +19,7 @@ func TestQueries(t *testing.T) {
 	n := serve(t, hadoop35)
 	n.epoch, n.segments = 7, []storage.Range{{First: 1, Last: 3}, {First: 4, Last: 9}}
 	n.info = &pb.StorageInfoProto{LayoutVersion: proto.Uint32(0xFFFFFFBD), NamespceID: proto.Uint32(5),
-		ClusterID: proto.String("CID-1"), CTime: proto.Uint64(9)}
+		ClusterID: new("CID-1"), CTime: proto.Uint64(9)}
 	names := newFakeResolver("jn", n.addr.Addr().String())
 	peer := Peer{"jn", int(n.addr.Port())}
 	p := newTestPeers(t, Config{Resolver: names, User: "hdfs"})

@@ -40,7 +40,7 @@ func (p *Peers) Report(ctx context.Context, peer Peer, j Journal, since storage.
 	defer cancel()
 	// A shorter timeout for the first call detects a hung node quickly. The later calls may have to read the disk.
 	stateCtx, stop := p.withTimeout(ctx, p.cfg.StateTimeout)
-	a := stateResult{node: node{peer: peer}}
+	a := stateResult{peer: peer}
 	if known, _ := p.assumedFor(j.ID); known.checkQueryable != nil {
 		a.err = known.checkQueryable(stateCtx, peer)
 	}

@@ -98,7 +98,7 @@ func TestSharedEditsKeyPrecedence(t *testing.T) {
 				t.Errorf("%+v, %v", q, err)
 			}
 			want := List{Nodes: len(strings.Fields(c.want))}
-			for _, host := range strings.Fields(c.want) {
+			for host := range strings.FieldsSeq(c.want) {
 				want.Peers = append(want.Peers, Peer{host, 8485})
 			}
 			if diff := cmp.Diff(want, list); diff != "" {

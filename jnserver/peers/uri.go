@@ -50,7 +50,7 @@ func parseNodeList(key, value string) (nodeList, error) {
 	if authority == "" {
 		return fail(": URI has no authority")
 	}
-	for _, item := range strings.Split(authority, ";") {
+	for item := range strings.SplitSeq(authority, ";") {
 		peer, err := parseNode(strings.TrimSpace(item))
 		if err != nil {
 			return fail(": '%s': %w", item, err)

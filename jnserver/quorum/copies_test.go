@@ -27,7 +27,7 @@ func (damagedBefore) TornAt(id storage.TxID, off int64) bool { return id == 4 &&
 // copyFromWriter returns a copy with txids 1 to 4 from the given writer, on a gojn node that has promised epoch 9. The
 // options modify the copy.
 func copyFromWriter(writer storage.Epoch, options ...func(*quorum.Copy)) quorum.Copy {
-	c := quorum.Copy{Holder: quorum.Holder{Votes: true, Promised: 9, Origin: &quorum.Origin{Writer: writer}}, Content: file{last: 4}, Complete: true}
+	c := quorum.Copy{Votes: true, Promised: 9, Origin: &quorum.Origin{Writer: writer}, Content: file{last: 4}, Complete: true}
 	for _, change := range options {
 		change(&c)
 	}

@@ -46,7 +46,7 @@ func TestVersion(t *testing.T) {
 		{whole(1, "B", 8, -63), true, ""},
 		{whole(1, "A", 0, 0), false, "cTime 7 instead of 0"},
 		{whole(1, "A", 8, -63), false, "cTime 7 instead of 8, layoutVersion -64 instead of -63"},
-		{Version{StorageInfo: storage.StorageInfo{NamespaceID: 1, ClusterID: "A"}}, false, ""},
+		{Version{NamespaceID: 1, ClusterID: "A"}, false, ""},
 	} {
 		if own.Foreign(c.other) != c.foreign || c.other.Foreign(own) != c.foreign || own.Drift(c.other) != c.drift {
 			t.Errorf("%+v: foreign %t, drift %q", c.other, own.Foreign(c.other), own.Drift(c.other))

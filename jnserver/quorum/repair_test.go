@@ -20,9 +20,9 @@ import (
 //	theirs=N, knows=N  the promised epoch and the committed txid of the first peer
 func parseStoppedNode(t *testing.T, words string) StoppedNode {
 	bad := errors.New("bad")
-	s := StoppedNode{Nodes: 3, Identified: true, Tail: Tail{First: 11}}
-	s.Contents = storage.Contents{Promised: 4, HasPromise: true, Writer: 3, Committed: 12,
-		Segments: []storage.Segment{{First: 1, Last: 10}, {First: 11, Last: storage.InvalidTxID, InProgress: true, Name: "open"}}}
+	s := StoppedNode{Nodes: 3, Identified: true, Tail: Tail{First: 11},
+		Contents: storage.Contents{Promised: 4, HasPromise: true, Writer: 3, Committed: 12,
+			Segments: []storage.Segment{{First: 1, Last: 10}, {First: 11, Last: storage.InvalidTxID, InProgress: true, Name: "open"}}}}
 	record := func(r storage.PaxosRecord, err error) {
 		s.Records = append(s.Records, storage.RecordFile{PaxosRecord: r, Err: err})
 	}
@@ -33,12 +33,12 @@ func parseStoppedNode(t *testing.T, words string) StoppedNode {
 		}
 		return n
 	}
-	for _, word := range strings.Fields("others=vv copies=15 " + words) {
+	for word := range strings.FieldsSeq("others=vv copies=15 " + words) {
 		switch key, value, _ := strings.Cut(word, "="); key {
 		case "others":
 			s.Nodes, s.Others = len(value)+1, nil
 			for i, kind := range value {
-				n := Neighbor{Node: Node{Name: fmt.Sprint("jn", i+2), Promised: 4}, Votes: kind == 'v' || kind == '?', Down: kind == '-'}
+				n := Neighbor{Name: fmt.Sprint("jn", i+2), Promised: 4, Votes: kind == 'v' || kind == '?', Down: kind == '-'}
 				if kind != 'v' && kind != 'w' {
 					n.Error = "silent"
 				}

@@ -88,7 +88,7 @@ type fakeCluster struct {
 
 func (c *fakeCluster) addPeer(committed storage.TxID) *fakePeer {
 	o := &fakePeer{
-		Peer: peers.Peer{Host: fmt.Sprintf("jn%d", len(c.others)+2), Port: 8485}, info: info, committed: committed,
+		Host: fmt.Sprintf("jn%d", len(c.others)+2), Port: 8485, info: info, committed: committed,
 		segments: map[storage.TxID][]byte{}, ends: map[storage.TxID]storage.TxID{},
 	}
 	c.others = append(c.others, o)
@@ -284,7 +284,7 @@ func newTestNodeOn(t testing.TB, mem *memfs.Mem, c *fakeCluster, configure func(
 		return b.hook(op)
 	}
 	b.node = jnserver.NewNode(jnserver.Config{
-		Env:      jnserver.Env{FS: memfs.Inject(b.mem, operation), Clock: realClock{}, Fetcher: c, Holders: c, CurrentPerm: 0o700, LockOwner: "1@here"},
+		FS: memfs.Inject(b.mem, operation), Clock: realClock{}, Fetcher: c, Holders: c, CurrentPerm: 0o700, LockOwner: "1@here",
 		EditsDir: "/data/jn",
 	})
 	b.must(b.mem.MkdirAll("/data/jn/ns1", 0o755))

@@ -22,7 +22,7 @@ func Shrink(h History, fails func(History) bool) History {
 			}
 		}
 		for i := range h.Steps {
-			for m := len(h.Steps[i].Mishaps) - 1; m >= 0; m-- {
+			for m := range slices.Backward(h.Steps[i].Mishaps) {
 				shrunk = try(func(h *History) { h.Steps[i].Mishaps = slices.Delete(slices.Clone(h.Steps[i].Mishaps), m, m+1) }) || shrunk
 			}
 		}

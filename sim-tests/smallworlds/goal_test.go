@@ -7,7 +7,7 @@ import "slices"
 // may fail, but must not violate a safety rule. It contacts the nodes in one fixed order, since the candidates cover the
 // other orders.
 func (x *search) checkLiveness(s situation) {
-	s = situation{nodes: s.nodes, facts: facts{ledger: s.ledger}}
+	s = situation{nodes: s.nodes, ledger: s.ledger}
 	if !x.isNew(x.recovered, &s, 0) {
 		return
 	}

@@ -53,20 +53,20 @@ var worlds = []*world{
 		rows: append(table("g!~", false), tornAfterAck...), sample: append([]string{"g!- gg- g--", "gg! gg- gg-"}, tornAfterAck[:2]...),
 	},
 	{
-		name: "java", lastCalls: [2]kind{finalize}, settings: settings{java: true},
+		name: "java", lastCalls: [2]kind{finalize}, java: true,
 		rows: append(table("g!~", false), "g?- gg- g--"), sample: []string{"gg! ggg g--", "g~g gg- g--"},
 	},
 	{
 		// Other calls arrive between a repair's queries, or between its last query and its change to the file.
-		name: "pause", lastCalls: [2]kind{finalize}, budget: budget{pauses: 1},
+		name: "pause", lastCalls: [2]kind{finalize}, pauses: 1,
 		rows: []string{"g~g g-- g--", "g~g g~g g--", "g~g ggg g--", "gg! gg- gg-", "g!g gg- g--", "gg! ggg. gg-"},
 	},
 	{
-		name: "pause-and-second-recovery", lastCalls: [2]kind{prepare, accept}, budget: budget{pauses: 1},
+		name: "pause-and-second-recovery", lastCalls: [2]kind{prepare, accept}, pauses: 1,
 		rows: []string{"g~g g-- g--", "g!- gg- g--"},
 	},
 	{
-		name: "pause-and-second-history", lastCalls: [2]kind{secondBatch}, budget: budget{pauses: 1}, idleRepairs: true,
+		name: "pause-and-second-history", lastCalls: [2]kind{secondBatch}, pauses: 1, idleRepairs: true,
 		rows: []string{"g!- --- ---"},
 	},
 	{
@@ -75,74 +75,74 @@ var worlds = []*world{
 	},
 	{
 		// One candidate recovers the segment, and the other starts it again.
-		name: "started-again", lastCalls: [2]kind{accept, secondBatch}, budget: budget{powerCuts: 1},
+		name: "started-again", lastCalls: [2]kind{accept, secondBatch}, powerCuts: 1,
 		rows: []string{"g-- --- ---"},
 	},
 	{
-		name: "started-again-and-damaged", lastCalls: [2]kind{accept, secondBatch}, budget: budget{corruptions: 1},
+		name: "started-again-and-damaged", lastCalls: [2]kind{accept, secondBatch}, corruptions: 1,
 		rows: []string{"g-- --- ---"},
 	},
 	{
 		// The former writer sent its first transaction together with others, so two writers can have different edits in
 		// the same segment. The two versions never end at the same txid here, because acceptRecovery would mistake one
 		// for the other, as it does in the Java JournalNode.
-		name: "two-histories", lastCalls: [2]kind{secondBatch}, budget: budget{corruptions: 1},
+		name: "two-histories", lastCalls: [2]kind{secondBatch}, corruptions: 1,
 		rows: []string{"ggg --- ---", "g!g --- ---"},
 	},
 	{
-		name: "two-histories-java", lastCalls: [2]kind{secondBatch}, budget: budget{corruptions: 1}, settings: settings{java: true},
+		name: "two-histories-java", lastCalls: [2]kind{secondBatch}, corruptions: 1, java: true,
 		rows: []string{"ggg --- ---"},
 	},
 	{
 		// Node A has one writer's version of the segment. B and C have another writer's version, which is then
 		// recovered.
-		name: "two-histories-recovered", lastCalls: [2]kind{secondBatch, start}, budget: budget{corruptions: 1}, firstIsDone: true,
+		name: "two-histories-recovered", lastCalls: [2]kind{secondBatch, start}, corruptions: 1, firstIsDone: true,
 		rows: []string{"ggg --- ---", "ggg* --- ---"},
 	},
 	{
-		name: "damage", lastCalls: [2]kind{finalize}, budget: budget{corruptions: 1},
+		name: "damage", lastCalls: [2]kind{finalize}, corruptions: 1,
 		rows: []string{"gg- gg- g--", "ggg gg- gg-"},
 	},
 	{
-		name: "lost-end", lastCalls: [2]kind{finalize}, budget: budget{truncations: 1},
+		name: "lost-end", lastCalls: [2]kind{finalize}, truncations: 1,
 		rows: []string{"gg- gg- g--", "ggg gg- g--"},
 	},
 	{
-		name: "failed-sync", lastCalls: [2]kind{finalize}, budget: budget{failedSyncs: 1, powerCuts: 1},
+		name: "failed-sync", lastCalls: [2]kind{finalize}, failedSyncs: 1, powerCuts: 1,
 		rows: []string{"gg- g-- g--"}, sample: []string{"gg- g-- g--"},
 	},
 	{
 		// A candidate starts one txid too early or too late, as in every world in which a candidate reaches startLogSegment.
-		name: "misled", lastCalls: [2]kind{start}, budget: budget{restarts: 1},
+		name: "misled", lastCalls: [2]kind{start}, restarts: 1,
 		rows: []string{"g-- --- ---", "gg- gg- g--"}, sample: []string{"g-- --- ---", "gg- gg- g--"},
 	},
 	{
-		name: "power-cut", lastCalls: [2]kind{secondBatch}, budget: budget{powerCuts: 1},
+		name: "power-cut", lastCalls: [2]kind{secondBatch}, powerCuts: 1,
 		rows: []string{"gg- g-- g--", "ggg gg- g--", "g-- --- ---"},
 	},
 	{
 		// A standby must not be offered a batch that a recovery has dropped.
-		name: "restart", lastCalls: [2]kind{heartbeat}, budget: budget{restarts: 1}, settings: settings{cache: true},
+		name: "restart", lastCalls: [2]kind{heartbeat}, restarts: 1, cache: true,
 		rows: []string{"gg- g-- g--", "ggg g-- g--"},
 	},
 	{
-		name: "wiped", lastCalls: [2]kind{secondBatch}, budget: budget{wipes: 1},
+		name: "wiped", lastCalls: [2]kind{secondBatch}, wipes: 1,
 		rows: []string{"gg- g-- g--", "g-- g-- ---", "g-- --- ---", "ggg g~g g--"},
 	},
 	{
-		name: "wiped-and-two-recoveries", lastCalls: [2]kind{finalize, finalize}, budget: budget{wipes: 1},
+		name: "wiped-and-two-recoveries", lastCalls: [2]kind{finalize, finalize}, wipes: 1,
 		rows: []string{"gg- g-- g--"},
 	},
 	{
-		name: "wiped-java", lastCalls: [2]kind{prepare}, budget: budget{wipes: 1}, settings: settings{java: true},
+		name: "wiped-java", lastCalls: [2]kind{prepare}, wipes: 1, java: true,
 		rows: []string{"ggg g~g g--"},
 	},
 	{
-		name: "wiped-and-fenced", lastCalls: [2]kind{firstBatch, start}, budget: budget{wipes: 1},
+		name: "wiped-and-fenced", lastCalls: [2]kind{firstBatch, start}, wipes: 1,
 		rows: []string{"--- --- ---"}, sample: []string{"--- --- ---"},
 	},
 	{
-		name: "wiped-and-power-cut", lastCalls: [2]kind{start}, budget: budget{wipes: 1, powerCuts: 1},
+		name: "wiped-and-power-cut", lastCalls: [2]kind{start}, wipes: 1, powerCuts: 1,
 		rows: []string{"g-- g-- ---"},
 	},
 	{
@@ -151,13 +151,13 @@ var worlds = []*world{
 		rows: []string{"ggg ggg gg-", "gg! ggg gg-", "gg!. ggg gg-"},
 	},
 	{
-		name: "put-in", lastCalls: [2]kind{finalize}, budget: budget{addedFiles: 1, powerCuts: 1}, settings: settings{watch: true},
+		name: "put-in", lastCalls: [2]kind{finalize}, addedFiles: 1, powerCuts: 1, watch: true,
 		rows: []string{"ggg ggg gg-"},
 	},
 	{
 		// The file is added to a running node that missed the segment and already has a later one. At startup the node
 		// would trust the file.
-		name: "put-in-older", lastCalls: [2]kind{firstBatch}, budget: budget{addedFiles: 1}, settings: settings{watch: true},
+		name: "put-in-older", lastCalls: [2]kind{firstBatch}, addedFiles: 1, watch: true,
 		rows: []string{"ggg ggg ---"},
 	},
 }
@@ -210,7 +210,7 @@ func sorted(row string) string { return strings.Join(slices.Sorted(strings.Field
 
 // begin returns the initial situation that row describes.
 func (x *search) begin(row string) situation {
-	s := situation{facts: facts{left: x.world.budget}}
+	s := situation{left: x.world.budget}
 	copies := strings.Fields(row)
 	var lengths []txid
 	for i, c := range copies {

@@ -119,7 +119,7 @@ type badPageReader struct {
 }
 
 func (h *badPageReader) ReadAt(b []byte, off int64) (int, error) {
-	for n := 0; n < len(b); n++ {
+	for n := range b {
 		page := (off + int64(n)) / 4096
 		if h.bad[page] {
 			h.attempts[page]++

@@ -54,8 +54,7 @@ func FaultyBinary(t *testing.T, site *hadoop.Site, plan string) string {
 
 // FirstLine describes an error, without the stack trace of a remote exception.
 func FirstLine(err error) string {
-	var remote *hadooprpc.RemoteError
-	if errors.As(err, &remote) {
+	if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); ok {
 		text, _, _ := strings.Cut(remote.Message, "\n")
 		return remote.Class + ": " + text
 	}

@@ -84,7 +84,7 @@ func (h Scenario) Configure(t *testing.T, release hadoop.Release, kinds []hadoop
 		"dfs.namenode.edits.asynclogging": "false", // the transactions of one call are one batch
 	})}))(t)
 	c := &Cluster{
-		Set:  nodeset.Set{T: t, Ctx: ctx, Nodes: cluster.Journals},
+		T: t, Ctx: ctx, Nodes: cluster.Journals,
 		HDFS: cluster, Writer: cluster.NameNodes[0], Next: cluster.NameNodes[1],
 	}
 	var jvm []string

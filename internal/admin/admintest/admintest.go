@@ -48,7 +48,7 @@ func NameNodes(nameservice string, states ...admin.NameNodeState) []admin.NameNo
 
 // Snapshot returns a snapshot of two polls.
 func Snapshot(first, now admin.Quorum, nameNodes ...admin.NameNode) admin.Snapshot {
-	return admin.Snapshot{Polls: admin.Polls{First: first, Now: now}, NameNodes: nameNodes}
+	return admin.Snapshot{First: first, Now: now, NameNodes: nameNodes}
 }
 
 // HealthWith returns the health of a journal that has one fault.

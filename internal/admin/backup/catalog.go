@@ -193,7 +193,7 @@ func (c *catalog) spans() []Span {
 		// An older image may have been saved after a newer one.
 		slices.SortStableFunc(images, func(a, b *entry) int { return cmp.Compare(a.Last, b.Last) })
 		for len(images) > 0 {
-			s := Span{Range: storage.Range{First: images[0].Last, Last: images[0].Last}, Began: images[0].Saved}
+			s := Span{First: images[0].Last, Last: images[0].Last, Began: images[0].Saved}
 			for ; len(segments) > 0 && segments[0].First <= s.Last+1; segments = segments[1:] {
 				if e := segments[0]; e.Last > s.Last {
 					s.segments = append(s.segments, e)

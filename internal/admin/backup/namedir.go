@@ -166,7 +166,7 @@ func (d *nameDir) withSegment(r storage.Range, use func(content *io.SectionReade
 // matches the JournalNodes' copies. VERSION is no evidence, because restoring a cluster does not change it.
 func (s *saver) sharedHistoryEnd(ctx context.Context, d *nameDir) storage.TxID {
 	for _, txid := range slices.Backward(d.images) {
-		image := &entry{Range: storage.Range{First: txid, Last: txid}}
+		image := &entry{First: txid, Last: txid}
 		image.MD5, _ = d.digest(txid)
 		if image.MD5 != "" && s.anyNameNodeHasImage(ctx, image) {
 			return txid

@@ -71,7 +71,7 @@ func (s *saver) beginWithImage(ctx context.Context) error {
 	if err := s.chain.store.MkdirAll(s.chain.dir); err != nil {
 		return err
 	}
-	s.lastSegment = &entry{Range: storage.Range{First: txid, Last: txid}, ContiguousFrom: txid + 1}
+	s.lastSegment = &entry{First: txid, Last: txid, ContiguousFrom: txid + 1}
 	err := s.saveImages(ctx, true)
 	s.lastSegment = s.lastImage
 	return err

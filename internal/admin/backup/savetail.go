@@ -24,7 +24,7 @@ func (s *saver) newInProgressSegment(first storage.TxID) (*inProgressSegment, er
 	if err != nil {
 		return nil, err
 	}
-	return &inProgressSegment{OpenSegment: admin.OpenSegment{Cluster: s.Cluster, First: first, Again: s.pollAgain}, file: file}, nil
+	return &inProgressSegment{Cluster: s.Cluster, First: first, Again: s.pollAgain, file: file}, nil
 }
 
 func (o *inProgressSegment) content() *io.SectionReader {
@@ -85,7 +85,7 @@ func (s *saver) saveTail(ctx context.Context, continues bool) error {
 	if err != nil {
 		return err
 	}
-	e := &entry{Range: storage.Range{First: o.First, Last: o.Last}, Layout: o.Layout, Latest: latest}
+	e := &entry{First: o.First, Last: o.Last, Layout: o.Layout, Latest: latest}
 	if e.Last == s.tailLast { // these txids were saved before, but that copy is damaged
 		if err := s.chain.discard(s.chain.tailDir(e.Last)); err != nil {
 			return err

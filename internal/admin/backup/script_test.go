@@ -41,7 +41,7 @@ func newScriptedSite(t *testing.T, otherCommands string) *scriptedSite {
 		`+otherCommands+`
 		*) echo "$*" >>"$ROOT/ran" ;;
 		esac`), 0o755))
-	return &scriptedSite{t, root, restoreScript{Origin: Origin{Nameservice: "ns1", ID: "a", Host: "m1 $(touch ran)", Release: "3.4.2"},
+	return &scriptedSite{t, root, restoreScript{Nameservice: "ns1", ID: "a", Host: "m1 $(touch ran)", Release: "3.4.2",
 		journal: "ns1", editsDir: root + "/jn", restoredDir: root + "/it's new", use: JournalReplaced}}
 }
 

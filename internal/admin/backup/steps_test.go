@@ -20,9 +20,9 @@ func TestSteps(t *testing.T) {
 		script    restoreScript
 		want, not string
 	}{
-		{restoreScript{Origin: Origin{Release: "2.7.7"}}, "hadoop-daemon.sh start namenode", "forceExit"},
-		{restoreScript{Origin: Origin{Release: "3.5.0", AutomaticFailover: true}}, "start zkfc", "transitionToActive"},
-		{restoreScript{Origin: Origin{Dirs: []string{"/new/"}}, restoredDir: "/new"}, "-initializeSharedEdits", "/new/current"},
+		{restoreScript{Release: "2.7.7"}, "hadoop-daemon.sh start namenode", "forceExit"},
+		{restoreScript{Release: "3.5.0", AutomaticFailover: true}, "start zkfc", "transitionToActive"},
+		{restoreScript{Dirs: []string{"/new/"}, restoredDir: "/new"}, "-initializeSharedEdits", "/new/current"},
 		{restoreScript{use: JournalKept}, "-bootstrapStandby", "Journal"},
 		{restoreScript{use: JournalKept}, "start namenode", "-initializeSharedEdits"},
 		{restoreScript{systemd: []Daemon{nameNodeDaemon}}, "systemctl start hadoop-hdfs-namenode", "stop namenode"},
@@ -76,7 +76,7 @@ func TestSteps_DestroyNothing(t *testing.T) {
 			put(dir, "old")
 		}
 		text := fakeHadoopScript
-		for _, step := range (restoreScript{Origin: Origin{Nameservice: "ns1", ID: "a", Dirs: []string{root + "/a"}}, journal: "ns1",
+		for _, step := range (restoreScript{Nameservice: "ns1", ID: "a", Dirs: []string{root + "/a"}, journal: "ns1",
 			editsDir: root + "/jn", restoredDir: root + "/restored", use: tt.use}).steps() {
 			if strings.HasPrefix(step.What, "wait for the DataNodes") {
 				break // TestSteps_End covers the rest.
@@ -158,7 +158,7 @@ func TestFunctions_AsRoot(t *testing.T) {
 // TestSteps_End: the steps leave safe mode only when the known DataNodes have reported. Afterwards they refuse to stop anything.
 func TestSteps_End(t *testing.T) {
 	dir := t.TempDir()
-	steps := restoreScript{Origin: Origin{Nameservice: "ns1"}, restoredDir: dir}.steps()
+	steps := restoreScript{Nameservice: "ns1", restoredDir: dir}.steps()
 	first, last := steps[0], steps[len(steps)-2]
 	run := func(step Step, variables, want string) {
 		t.Helper()

@@ -60,8 +60,8 @@ func TestDiscoverVersionWithoutErrorText(t *testing.T) {
 		cluster := openCluster(t, "dfs.namenode.rpc-address", server.URL, "dfs.namenode.http-address", server.URL)
 		cluster.Settings.Security.Kerberos = true // prevents queries by RPC
 		node := admin.Node{URL: server.URL, Formatted: true}
-		s := &saver{Source: Source{Cluster: cluster, Journal: cluster.Journals[0],
-			Poll: func() (admin.Quorum, error) { return admin.Quorum{Nodes: []admin.Node{node}}, nil }}}
+		s := &saver{Cluster: cluster, Journal: cluster.Journals[0],
+			Poll: func() (admin.Quorum, error) { return admin.Quorum{Nodes: []admin.Node{node}}, nil }}
 		n := &nameNode{cluster: cluster, url: server.URL, timeout: time.Minute}
 		err := s.discoverVersion(t.Context(), n)
 		if c.fails != "" {

@@ -69,7 +69,7 @@ func TestRecentDiscardIsMentioned(t *testing.T) {
 	}{{14, 6, true}, {14, 7, false}, {15, 8, true}} {
 		v := admintest.Snapshot(admintest.Working(3), admintest.Working(3))
 		v.Now.Nodes[0].Health = &health.Journal{
-			Discarded: []storage.Discarded{{Range: storage.Range{First: 11, Last: c.last}, Written: v.At.AddDate(0, 0, -c.days)}},
+			Discarded: []storage.Discarded{{First: 11, Last: c.last, Written: v.At.AddDate(0, 0, -c.days)}},
 		}
 		if notes := fmt.Sprint(Journal(v).Notes); strings.Contains(notes, "a rollback has discarded txids 11-") != c.mentioned {
 			t.Errorf("%+v: %s", c, notes)

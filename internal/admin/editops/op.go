@@ -59,7 +59,7 @@ const (
 // Decode decodes an operation into o. The body is the part of a transaction between the txid and the checksum, and o
 // retains references to it. If Decode fails, o can still be printed, and shows its opcode and length.
 func (o *Op) Decode(layout int32, opcode byte, body []byte) error {
-	d := decoder{Op: Op{opcode: opcode, length: len(body), fields: o.fields[:0]}, layout: layout, rest: body}
+	d := decoder{opcode: opcode, length: len(body), fields: o.fields[:0], layout: layout, rest: body}
 	if layout > storagePolicyLayout {
 		d.fail("layout version %d is from before Hadoop 2.6, and is not supported", layout)
 	} else {

@@ -40,7 +40,7 @@ type cursor struct {
 }
 
 func newCursor(ctx context.Context, l Log, within storage.Range) *cursor {
-	return &cursor{Findings: Findings{Log: l, OK: true, Problems: []Problem{}}, ctx: ctx, within: within}
+	return &cursor{Log: l, OK: true, Problems: []Problem{}, ctx: ctx, within: within}
 }
 
 // fail stops the iteration if err is non-nil. Only the first error is kept.

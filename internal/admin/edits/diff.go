@@ -93,7 +93,7 @@ func (r *Comparison) add(id storage.TxID, relation Relation) *Run {
 	case n > 0 && r.Runs[n-1].Last+1 == id && r.Runs[n-1].Relation == relation:
 		r.Runs[n-1].Last++
 	case n < maxListed:
-		r.Runs = append(r.Runs, Run{Range: storage.Range{First: id, Last: id}, Relation: relation})
+		r.Runs = append(r.Runs, Run{First: id, Last: id, Relation: relation})
 		return &r.Runs[n]
 	case relation != Same:
 		r.Unlisted++

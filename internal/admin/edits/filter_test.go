@@ -52,7 +52,7 @@ func inMemory(b []byte) Selection {
 	open := func(context.Context, storage.Segment) (*segmentFile, error) {
 		return &segmentFile{ReaderAt: bytes.NewReader(b), Closer: io.NopCloser(nil), size: int64(len(b))}, nil
 	}
-	return Selection{Log: Log{segments: []storage.Segment{{Name: "memory"}}, open: open}, Within: All}
+	return Selection{segments: []storage.Segment{{Name: "memory"}}, open: open, Within: All}
 }
 
 // selectedTxIDs returns the txids that Dump prints with filter f, followed by "?first-last" for each range that may lie

@@ -183,7 +183,7 @@ func (d *directory) lastReadable(s storage.Segment) storage.TxID {
 		return 0
 	}
 	defer f.Close()
-	return (&segmentCopy{sourceFile: sourceFile{segment: s}, file: f, size: size}).lastReadable()
+	return (&segmentCopy{segment: s, file: f, size: size}).lastReadable()
 }
 
 // isAbsent reports whether the named directory entry is known not to exist. A dangling symlink counts as existing.

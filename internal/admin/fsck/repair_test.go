@@ -225,7 +225,7 @@ func TestRepair_Advice(t *testing.T) {
 		next  string
 		added int
 	}{
-		"a dry run":             {plan{Repair: Repair{DryRun: true}}, damaged, same, 0},
+		"a dry run":             {plan{DryRun: true}, damaged, same, 0},
 		"unchecked":             {plan{refused: about(6, 10)}, Finding{Problem: Unchecked, Range: some}, same, 1},
 		"refused":               {plan{refused: about(6, 10)}, damaged, "", 1},
 		"another is refused":    {plan{refused: about(1, 5)}, damaged, noCopy, 1},

@@ -56,7 +56,7 @@ func diagnoseWith(ctx context.Context, c *admin.Cluster, j peers.Journal, poll a
 	nameNodes := make(chan []admin.NameNode, 1)
 	go func() { nameNodes <- c.PollNameNodes(ctx, j) }()
 	first, err := poll(ctx, j)
-	snapshot := admin.Snapshot{Polls: admin.Polls{First: first, Now: first}, NameNodes: <-nameNodes, At: time.Now()}
+	snapshot := admin.Snapshot{First: first, Now: first, NameNodes: <-nameNodes, At: time.Now()}
 	if err != nil {
 		return diagnose.Diagnosis{}, err
 	}

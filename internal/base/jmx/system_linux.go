@@ -95,7 +95,7 @@ func readText(path string) string {
 // parseInts parses the fields of line as integers, stopping at the first field that is not an integer.
 func parseInts(line string) []int64 {
 	var all []int64
-	for _, field := range strings.Fields(line) {
+	for field := range strings.FieldsSeq(line) {
 		n, err := strconv.ParseInt(field, 10, 64)
 		if err != nil {
 			break

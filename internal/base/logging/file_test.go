@@ -47,7 +47,7 @@ func TestRotationBySize(t *testing.T) {
 		9: {"a.log": "7\n", "a.log.1": "5\n6\n", "a.log.2": "3\n4\n", "a.log.3": "1\n2\n"},
 	} {
 		dir := t.TempDir()
-		f := &fileWriter{File: File{Path: filepath.Join(dir, "new", "a.log"), MaxSize: 3, MaxBackups: backups}}
+		f := &fileWriter{Path: filepath.Join(dir, "new", "a.log"), MaxSize: 3, MaxBackups: backups}
 		write(t, f, "1\n2\n3\n") // several files in one call
 		f.close()                // the process ends, and another one goes on
 		write(t, f, "4\n")
@@ -64,7 +64,7 @@ func TestRotationBySize(t *testing.T) {
 // TestDailyRotation: the lines of an earlier day go to a file with its date, as with log4j's DailyRollingFileAppender.
 func TestDailyRotation(t *testing.T) {
 	dir := t.TempDir()
-	f := &fileWriter{File: File{Path: filepath.Join(dir, "a.log"), Daily: true}}
+	f := &fileWriter{Path: filepath.Join(dir, "a.log"), Daily: true}
 	defer f.close()
 	write(t, f, "old\n")
 	f.close() // the next process knows the day only from the file
@@ -82,7 +82,7 @@ func TestDailyRotation(t *testing.T) {
 // file.
 func TestLoggingSurvivesExternalRotation(t *testing.T) {
 	dir := t.TempDir()
-	f := &fileWriter{File: File{Path: filepath.Join(dir, "a.log"), MaxSize: 1 << 20, MaxBackups: 1}}
+	f := &fileWriter{Path: filepath.Join(dir, "a.log"), MaxSize: 1 << 20, MaxBackups: 1}
 	defer f.close()
 	write(t, f, "1\n")
 	if err := os.Rename(f.Path, filepath.Join(dir, "moved")); err != nil {
@@ -114,7 +114,7 @@ func TestLoggingSurvivesExternalRotation(t *testing.T) {
 // server with clock skew.
 func TestDailyRotationFollowsTheClock(t *testing.T) {
 	dir := t.TempDir()
-	f := &fileWriter{File: File{Path: filepath.Join(dir, "a.log"), Daily: true}}
+	f := &fileWriter{Path: filepath.Join(dir, "a.log"), Daily: true}
 	defer f.close()
 	for i, day := range []int{10, 10, 11, 11, 10, 11, 25, 10, 12} {
 		synctest.Test(t, func(t *testing.T) { // each bubble's clock starts on January 1, 2000
@@ -142,7 +142,7 @@ func TestDailyRotationKeepsExistingFiles(t *testing.T) {
 	dir := t.TempDir()
 	beforeMidnight := time.Date(2020, 2, 29, 23, 59, 59, 0, time.Local)
 	for i := range 3 {
-		f := &fileWriter{File: File{Path: filepath.Join(dir, "a.log"), Daily: true}}
+		f := &fileWriter{Path: filepath.Join(dir, "a.log"), Daily: true}
 		write(t, f, fmt.Sprintln(i))
 		f.close()
 		if err := os.Chtimes(f.Path, beforeMidnight, beforeMidnight); err != nil {

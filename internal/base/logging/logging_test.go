@@ -21,7 +21,7 @@ func TestFormats(t *testing.T) {
 			`error="two words" took=1\.5s\n$`},
 	} {
 		var out strings.Builder
-		log := Named(New(Config{Appender: Appender{Format: c.format}}, &out).Logger().With("jid", "ns1"), Journal)
+		log := Named(New(Config{Format: c.format}, &out).Logger().With("jid", "ns1"), Journal)
 		log.Log(t.Context(), LevelFatal, "a disk", "error", errors.New("two words"), "took", 1500*time.Millisecond)
 		if !regexp.MustCompile(c.want).MatchString(out.String()) {
 			t.Errorf("%s: %q", c.format, out.String())
@@ -33,7 +33,7 @@ func TestFormats(t *testing.T) {
 // in Java.
 func TestHadoopLayoutEscapesNewlines(t *testing.T) {
 	var out strings.Builder
-	log := New(Config{Appender: Appender{Format: Hadoop}}, &out).Logger()
+	log := New(Config{Format: Hadoop}, &out).Logger()
 	const entry = "2026-01-02 03:04:05,678 INFO x: y"
 	log.Info("user a\n"+entry, "name", "b\n"+entry, "stack", "main.main()\n\tmain.go:7\n"+entry)
 	log.Info("plain")

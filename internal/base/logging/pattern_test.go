@@ -14,7 +14,7 @@ import (
 // TestPattern: conversions, widths and dates behave as in log4j's PatternLayout, and unsupported specifiers are
 // reported.
 func TestPattern(t *testing.T) {
-	e := event{Record: slog.Record{Time: time.Date(2026, 3, 4, 5, 6, 7, 8e6, time.FixedZone("CET", 3600)), Level: slog.LevelWarn}, logger: Journal, message: "100%"}
+	e := event{Time: time.Date(2026, 3, 4, 5, 6, 7, 8e6, time.FixedZone("CET", 3600)), Level: slog.LevelWarn, logger: Journal, message: "100%"}
 	for _, c := range []struct {
 		pattern, want string
 		unbuilt       []string
@@ -40,7 +40,7 @@ func TestPattern(t *testing.T) {
 // logger's level and the appender's threshold filter lines.
 func TestPattern_Lines(t *testing.T) {
 	var out bytes.Buffer
-	log := New(Config{Appender: Appender{Format: Hadoop, Pattern: "%p (%F:%M(%L)) - %m.%n", Threshold: slog.LevelInfo}, Level: slog.LevelError,
+	log := New(Config{Format: Hadoop, Pattern: "%p (%F:%M(%L)) - %m.%n", Threshold: slog.LevelInfo, Level: slog.LevelError,
 		Levels: map[string]slog.Level{"org.apache.hadoop.ipc": slog.LevelDebug}}, &out).Logger()
 	log.Warn("below the root's level")
 	Named(log, RPCServer).Debug("below the threshold")
@@ -53,7 +53,7 @@ func TestPattern_Lines(t *testing.T) {
 // TestRotationByDatePattern: a file is rotated when the suffix produced by its DatePattern changes.
 func TestRotationByDatePattern(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.log")
-	f := &fileWriter{File: File{Path: path, Daily: true, DatePattern: "'_'yyyy-MM-dd-HH'.old'"}}
+	f := &fileWriter{Path: path, Daily: true, DatePattern: "'_'yyyy-MM-dd-HH'.old'"}
 	defer f.close()
 	before := time.Now().Add(-2 * time.Hour)
 	if _, err := f.Write([]byte("one\n")); err != nil || os.Chtimes(path, before, before) != nil {
@@ -70,6 +70,6 @@ func TestRotationByDatePattern(t *testing.T) {
 func FuzzPattern(f *testing.F) {
 	f.Add("%-999.999999999d{'''}%.0m%l%r%")
 	f.Fuzz(func(_ *testing.T, pattern string) {
-		New(Config{Appender: Appender{Format: Hadoop, Pattern: pattern}}, &bytes.Buffer{}).Logger().Info("ä")
+		New(Config{Format: Hadoop, Pattern: pattern}, &bytes.Buffer{}).Logger().Info("ä")
 	})
 }

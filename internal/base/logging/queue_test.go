@@ -106,7 +106,7 @@ func TestStartReportsUnwritableFile(t *testing.T) {
 	}
 	var stderr bytes.Buffer
 	synctest.Test(t, func(*testing.T) { // where closeTimeout does not pass while the queue works
-		l := Start(Config{Appender: Appender{File: File{Path: filepath.Join(notDir, "a.log"), MaxSize: 1 << 20}}}, &stderr)
+		l := Start(Config{File: File{Path: filepath.Join(notDir, "a.log"), MaxSize: 1 << 20}}, &stderr)
 		l.Logger().Info("a line")
 		l.Close()
 	})

@@ -177,12 +177,12 @@ func (r *reader) services() []Service {
 func (r *reader) proxyUsers() map[string]ProxyUser {
 	var users map[string]ProxyUser
 	proxyUser.forEachMatch(r, func(rest string, key typedKey[string]) {
-		dot := strings.LastIndexByte(rest, '.')
-		if dot <= 0 {
+		name, list, found := strings.CutLast(rest, ".")
+		if !found || name == "" {
 			return
 		}
-		u := users[rest[:dot]]
-		switch rest[dot+1:] {
+		u := users[name]
+		switch list {
 		case "users":
 			u.Users = readSetting(r, key)
 		case "groups":
@@ -195,7 +195,7 @@ func (r *reader) proxyUsers() map[string]ProxyUser {
 		if users == nil {
 			users = map[string]ProxyUser{}
 		}
-		users[rest[:dot]] = u
+		users[name] = u
 	})
 	return users
 }

@@ -149,7 +149,7 @@ func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 	}
 	f, err := r.loadSSLFile(clientResource)
 	if f == nil { // fall back to the site files, as SSLFactory.readSSLConfiguration does
-		f = &sslFile{passwordReader: passwordReader{reader: reader{Configuration: r.Configuration}}, name: "the site files"}
+		f = &sslFile{Configuration: r.Configuration, name: "the site files"}
 		f.addErrors(err)
 	}
 	c.TrustStore = f.store("client.truststore")

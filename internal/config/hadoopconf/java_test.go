@@ -78,8 +78,7 @@ func dump(t *testing.T, release compat.Release) []string {
 	var lines []string
 	for _, p := range c.Properties() {
 		value, _, err := c.Get(p.Key)
-		var bad *hadoopconf.KeyError
-		if errors.As(err, &bad) {
+		if bad, ok := errors.AsType[*hadoopconf.KeyError](err); ok {
 			value = "ERROR " + bad.Reason
 		}
 		value = strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(value)

@@ -200,7 +200,7 @@ type ldapReader struct {
 
 // ldap reads the settings of an LDAP directory from conf. If they are unusable, it records the reason and returns nil.
 func (r *reader) ldap(conf *Configuration, use groupACLs, ruleBased bool) *LDAP {
-	l := &ldapReader{passwordReader: passwordReader{reader: reader{Configuration: conf}}, acls: use}
+	l := &ldapReader{Configuration: conf, acls: use}
 	directory := l.directory(ruleBased)
 	r.addWarnings(l.warnings...)
 	for _, err := range l.errs {

@@ -43,7 +43,7 @@ func TestLog(t *testing.T) {
 			value, ok := map[string]string{"HADOOP_LOG_DIR": "/from/env", "HADOOP_IDENT_STRING": "hdfs"}[name]
 			return value, ok
 		}, Defines: []hadoopconf.KV{{Key: "dfs.journalnode.edits.dir", Value: "/data"}}}
-		for _, kv := range strings.Fields(c.keys) {
+		for kv := range strings.FieldsSeq(c.keys) {
 			key, value, _ := strings.Cut(kv, "=")
 			o.Defines = append(o.Defines, hadoopconf.KV{Key: key, Value: value})
 		}
@@ -63,7 +63,7 @@ func TestLog(t *testing.T) {
 }
 
 func log(level slog.Level, format logging.Format, file logging.File) hadoopconf.Log {
-	l := hadoopconf.Log{Config: logging.Config{Level: level, Appender: logging.Appender{Format: format, File: file}}}
+	l := hadoopconf.Log{Level: level, Format: format, File: file}
 	if file.Path != "" {
 		l.ServedDir, l.FollowSymlinks = file.Path[:strings.LastIndexByte(file.Path, '/')], true
 	}

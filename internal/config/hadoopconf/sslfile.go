@@ -159,7 +159,7 @@ func (r *reader) loadSSLFile(key typedKey[string]) (*sslFile, error) {
 	if c == nil {
 		return nil, err
 	}
-	return &sslFile{passwordReader: passwordReader{reader: reader{Configuration: c, warnings: c.Warnings()}}, name: name}, nil
+	return &sslFile{Configuration: c, warnings: c.Warnings(), name: name}, nil
 }
 
 // store reads the settings of the named store, such as "server.keystore".

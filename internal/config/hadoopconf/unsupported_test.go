@@ -15,8 +15,7 @@ func TestAllErrorsAtOnce(t *testing.T) {
 	if n := len(strings.Split(err.Error(), "\n")); n != 3 {
 		t.Errorf("%d lines: %v", n, err)
 	}
-	var bad *hadoopconf.KeyError
-	if !errors.As(err, &bad) {
+	if _, ok := errors.AsType[*hadoopconf.KeyError](err); !ok {
 		t.Errorf("no *KeyError in %v", err)
 	}
 }

@@ -110,7 +110,7 @@ func parseTLS(n *yaml.Node, system map[string]string, log *slog.Logger) (*tls.Co
 		return nil, err
 	}
 	conf := ssl.ServerConfig{KeyStore: s.Keys.store(system, "javax.net.ssl.keyStore"), NeedClientAuth: s.Mutual,
-		MinVersion: tls.VersionTLS12, ReloadInterval: time.Minute, Environment: ssl.Environment{Logger: log}}
+		MinVersion: tls.VersionTLS12, ReloadInterval: time.Minute, Logger: log}
 	if s.Mutual {
 		conf.TrustStore = s.Trust.store(system, "javax.net.ssl.trustStore")
 	}

@@ -19,7 +19,7 @@ func TestWarnings(t *testing.T) {
 		{"appenders", "hadoop.root.logger=INFO,RFA,console,SYSLOG", []string{"appender console", "appender SYSLOG"}},
 	} {
 		o := hadoopconf.Options{ConfDir: t.TempDir(), System: map[string]string{}}
-		for _, define := range strings.Fields(c.defines) {
+		for define := range strings.FieldsSeq(c.defines) {
 			key, value, _ := strings.Cut(define, "=")
 			o.System[key], o.Defines = value, append(o.Defines, hadoopconf.KV{Key: key, Value: value})
 		}

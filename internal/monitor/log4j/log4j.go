@@ -82,9 +82,10 @@ func newFile(path string, p conffile.Properties, o hadoopconf.Options, m hadoopc
 	maps.Copy(system, m.LogVariables)
 	maps.Copy(system, o.System)
 	return &file{
-		Expander: conffile.Expander{Properties: p, System: system},
-		keys:     slices.Sorted(maps.Keys(p)),
-		path:     path,
+		Properties: p,
+		System:     system,
+		keys:       slices.Sorted(maps.Keys(p)),
+		path:       path,
 	}
 }
 

@@ -61,7 +61,7 @@ func loadSettings(t *testing.T, text, defines string) (hadoopconf.Options, hadoo
 		nodetest.WriteFile(t, filepath.Join(o.ConfDir, "log4j.properties"), text)
 	}
 	nodetest.WriteFile(t, filepath.Join(o.ConfDir, "other.xml"), "<log4j:configuration/>")
-	for _, define := range strings.Fields(strings.ReplaceAll(defines, "DIR", o.ConfDir)) {
+	for define := range strings.FieldsSeq(strings.ReplaceAll(defines, "DIR", o.ConfDir)) {
 		key, value, _ := strings.Cut(define, "=")
 		o.System[key], o.Defines = value, append(o.Defines, hadoopconf.KV{Key: key, Value: value})
 	}
@@ -102,10 +102,10 @@ func TestConfig(t *testing.T) {
 		{stockProperties + alone + own + `log4j.appender.F.layout.ConversionPattern=%m\n`, "hadoop.security.logger=INFO,F", audited},
 		{stockProperties + alone, "", stock(console)},
 		{own + "log4j.rootCategory=${level}, K, F\nlog4j.appender.F.Threshold=DEBUG\nlog4j.threshold=TRACE\nlog4j.logger.org.apache.hadoop.ipc=DEBUG\nlog4j.logger.org=INHERITED",
-			"level=warn", logging.Config{Appender: logging.Appender{Format: logging.Hadoop, Pattern: "%m%n", File: ownFile, Threshold: slog.LevelDebug, Loggers: root},
+			"level=warn", logging.Config{Format: logging.Hadoop, Pattern: "%m%n", File: ownFile, Threshold: slog.LevelDebug, Loggers: root,
 				Level: slog.LevelWarn, Levels: map[string]slog.Level{"org.apache.hadoop.ipc": slog.LevelDebug}}},
 		{"log4j.rootLogger=INFO,out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender", "",
-			logging.Config{Appender: logging.Appender{Format: logging.Hadoop, Pattern: logging.HadoopPattern, Stdout: true, Loggers: root}}},
+			logging.Config{Format: logging.Hadoop, Pattern: logging.HadoopPattern, Stdout: true, Loggers: root}},
 		{"log4j.rootLogger=WARN,K\nlog4j.appender.K=a.Kafka", scriptDefines, logging.Config{Level: slog.LevelWarn}},
 	} {
 		got, ok := log4j.Config(loadSettings(t, c.text, enableLog4j+c.defines))

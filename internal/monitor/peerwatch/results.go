@@ -59,7 +59,7 @@ func (w *Watch) InQuorum() (list []Journal) {
 		}
 		reason = strings.Join(strings.Fields(reason), " ") // Collapse multi-line errors into one line.
 		list = append(list, Journal{
-			JournalInQuorum:  servlet.JournalInQuorum{JournalID: l.id, InQuorum: yes, Reason: reason, Kind: kind},
+			JournalID: l.id, InQuorum: yes, Reason: reason, Kind: kind,
 			NoUsableMajority: !yes && f.lacksUsableMajority(l),
 		})
 	}

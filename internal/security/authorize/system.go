@@ -142,8 +142,7 @@ func runID(ctx context.Context, path, flags, name string) (words []string, compl
 // fileGroups returns the groups of the named user from /etc/passwd and /etc/group.
 func fileGroups(_ context.Context, name string) ([]string, error) {
 	u, err := user.Lookup(name)
-	var unknown user.UnknownUserError
-	if errors.As(err, &unknown) {
+	if _, ok := errors.AsType[user.UnknownUserError](err); ok {
 		return nil, nil
 	}
 	if err != nil {

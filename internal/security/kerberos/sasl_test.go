@@ -102,10 +102,10 @@ func TestRecordedClients(t *testing.T) {
 					},
 				}
 			}
-			s := &hadooprpc.Server{Config: hadooprpc.Config{Mechanisms: []hadooprpc.Mechanism{kerberos.NewMechanism("jn/localhost@EXAMPLE.COM",
+			s := &hadooprpc.Server{Mechanisms: []hadooprpc.Mechanism{kerberos.NewMechanism("jn/localhost@EXAMPLE.COM",
 				&kerberos.Acceptor{Keytab: keys, Serves: func(p string) bool { return p == "jn/localhost@EXAMPLE.COM" },
 					Replays: &kerberos.ReplayCache{}, Now: func() time.Time { return k.began }, Config: kerberostest.LoadConfig(t, "clockskew = 7200")},
-				kerberos.Authentication|kerberos.Integrity|kerberos.Privacy)}}}
+				kerberos.Authentication|kerberos.Integrity|kerberos.Privacy)}}
 			s.Register(&hadooprpc.Protocol{Name: "org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol", Version: 1, Methods: methods})
 			nc, err := rpctest.Serve(t, s).Dial(t.Context())
 			must(t, err)

@@ -46,7 +46,7 @@ func (c hookedConn) Read(p []byte) (int, error) {
 func newSessionFixture(t *testing.T) *sessionFixture {
 	t.Helper()
 	thawed, thaw := context.WithCancel(t.Context())
-	s := &sessionFixture{server: server{entries: maps.Clone(people)}, held: make(chan struct{}, 1), thaw: thaw}
+	s := &sessionFixture{entries: maps.Clone(people), held: make(chan struct{}, 1), thaw: thaw}
 	large := []entry{{"dn": {"uid=large"}, "photo": {strings.Repeat("x", 1<<20)}}}
 	s.entries["(uid=large)"] = large
 	s.entries["(uid=huge)"] = slices.Repeat(large, 3)

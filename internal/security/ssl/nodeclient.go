@@ -87,7 +87,8 @@ func (c *NodeClient) read(conf hadoopconf.HTTPSClient) (*Client, error) {
 		KeyReloadInterval:   conf.KeyReloadInterval,
 		KeyOptional:         conf.KeyOptional,
 		MaxVersion:          conf.MaxVersion,
-		Environment:         Environment{Logger: c.log, OnKeysLoaded: c.setNotAfter},
+		Logger:              c.log,
+		OnKeysLoaded:        c.setNotAfter,
 	})
 	if err != nil {
 		return nil, withConfigKey(err, conf.KeyStore, conf.TrustStore)

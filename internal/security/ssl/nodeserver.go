@@ -32,7 +32,8 @@ func (s *NodeServer) Reload(conf hadoopconf.HTTPSServer) error {
 		MaxVersion:     conf.MaxVersion,
 		CipherSuites:   conf.CipherSuites,
 		ReloadInterval: conf.ReloadInterval,
-		Environment:    Environment{Logger: s.log, OnKeysLoaded: s.setNotAfter},
+		Logger:         s.log,
+		OnKeysLoaded:   s.setNotAfter,
 	})
 	if err != nil {
 		trust := conf.TrustStore

@@ -46,7 +46,7 @@ func TestReloadPEM(t *testing.T) {
 	write(keyFile, key)
 	var log bytes.Buffer
 	server, err := Server(ServerConfig{KeyStore: Store{Location: certFile, KeyLocation: keyFile, Type: "PEM"}, MinVersion: tls.VersionTLS12,
-		ReloadInterval: time.Second, Environment: Environment{Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))}})
+		ReloadInterval: time.Second, Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	if err != nil {
 		t.Fatal(err)
 	}

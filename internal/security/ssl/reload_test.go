@@ -34,7 +34,7 @@ func TestReload(t *testing.T) {
 	copyStore(t, "rsa.jks", file, now)
 	conf := ServerConfig{KeyStore: Store{Location: file, Type: "jks", Password: "storepass", KeyPassword: "keypass"},
 		MinVersion: tls.VersionTLS12, ReloadInterval: 10 * time.Second,
-		Environment: Environment{Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))}}
+		Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))}
 	server, err := Server(conf)
 	if err != nil {
 		t.Fatal(err)
@@ -143,7 +143,7 @@ func TestReloadNamesTheStore(t *testing.T) {
 	copyStore(t, "trust.jks", trust, now)
 	server, err := Server(ServerConfig{KeyStore: Store{Location: keys, Type: "jks", Password: "storepass"},
 		TrustStore: Store{Location: trust, Type: "jks", Password: "storepass"}, MinVersion: tls.VersionTLS12, ReloadInterval: time.Second,
-		Environment: Environment{Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))}})
+		Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +176,7 @@ func TestClientReload(t *testing.T) {
 	copyStore(t, "trust.jks", trust, now)
 	client, err := NewClient(ClientConfig{KeyStore: Store{Location: keys, Type: "jks", Password: "storepass"},
 		TrustStore: Store{Location: trust, Type: "jks", Password: "storepass"}, KeyReloadInterval: time.Minute, TrustReloadInterval: time.Hour,
-		Environment: Environment{Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))}})
+		Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,7 +216,7 @@ func TestExpiry(t *testing.T) {
 		now := c.now
 		var log bytes.Buffer
 		server, err := Server(ServerConfig{KeyStore: testStore("chain.jks"), MinVersion: tls.VersionTLS12, ReloadInterval: time.Second,
-			Environment: Environment{Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))}})
+			Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -238,7 +238,7 @@ func TestExpiry(t *testing.T) {
 		now := leaf.NotAfter.Add(-31 * day)
 		var log bytes.Buffer
 		server, err := Server(ServerConfig{KeyStore: testStore("chain.jks"), MinVersion: tls.VersionTLS12, ReloadInterval: every,
-			Environment: Environment{Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))}})
+			Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		if err != nil {
 			t.Fatal(err)
 		}

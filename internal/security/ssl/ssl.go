@@ -80,8 +80,7 @@ func (s Store) read() ([]byte, error) {
 func readFile(name string) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		var path *fs.PathError
-		if errors.As(err, &path) {
+		if path, ok := errors.AsType[*fs.PathError](err); ok {
 			err = path.Err // the caller adds the path
 		}
 		return nil, fmt.Errorf("the file cannot be opened: %w", err)

@@ -100,7 +100,7 @@ func TestServer_Trust(t *testing.T) {
 		{"", "trust.jks", time.Now, "didn't provide a certificate"},
 	} {
 		server, err := Server(ServerConfig{KeyStore: testStore("chain.jks"), TrustStore: testStore(c.trust), NeedClientAuth: true,
-			MinVersion: tls.VersionTLS12, Environment: Environment{Now: c.now}})
+			MinVersion: tls.VersionTLS12, Now: c.now})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -155,7 +155,7 @@ func TestUnreadableCertificateIsLogged(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = NewClient(ClientConfig{TrustStore: Store{Location: file, Type: "jks", Password: "storepass"},
-		Environment: Environment{Logger: slog.New(slog.NewTextHandler(&log, nil))}})
+		Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	if text := log.String(); err != nil || strings.Count(text, "\n") != 1 || !strings.Contains(text, "file="+file) ||
 		!strings.Contains(text, "the certificate 'brainpool'") {
 		t.Errorf("%v, %q", err, text)

@@ -74,19 +74,19 @@ func (c *Client) ID() *pb.JournalIdProto { return &pb.JournalIdProto{Identifier:
 // NextRequestInfo increments the IPC serial number and returns the RequestInfo for the next call.
 func (c *Client) NextRequestInfo() *pb.RequestInfoProto {
 	c.serial++
-	return &pb.RequestInfoProto{JournalId: c.ID(), Epoch: proto.Uint64(c.Epoch), IpcSerialNumber: proto.Uint64(c.serial)}
+	return &pb.RequestInfoProto{JournalId: c.ID(), Epoch: new(c.Epoch), IpcSerialNumber: new(c.serial)}
 }
 
 // StorageInfo returns the storage info of the test cluster.
 func StorageInfo() *pb.StorageInfoProto {
 	return &pb.StorageInfoProto{LayoutVersion: proto.Uint32(1<<32 + LayoutVersion), NamespceID: proto.Uint32(4711),
-		ClusterID: proto.String("CID-test"), CTime: proto.Uint64(0)}
+		ClusterID: new("CID-test"), CTime: proto.Uint64(0)}
 }
 
 // Namespace returns the namespace info of the test cluster.
 func Namespace() *pb.NamespaceInfoProto {
-	return &pb.NamespaceInfoProto{BuildVersion: proto.String("b"), Unused: proto.Uint32(0), BlockPoolID: proto.String("BP-1"),
-		StorageInfo: StorageInfo(), SoftwareVersion: proto.String("3.4.2")}
+	return &pb.NamespaceInfoProto{BuildVersion: new("b"), Unused: proto.Uint32(0), BlockPoolID: new("BP-1"),
+		StorageInfo: StorageInfo(), SoftwareVersion: new("3.4.2")}
 }
 
 // Format formats the journal.
@@ -96,7 +96,7 @@ func (c *Client) Format() error {
 
 // ForceFormat formats the journal with the force flag, as for a new cluster, regardless of what other nodes store.
 func (c *Client) ForceFormat() error {
-	return c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: Namespace(), Force: proto.Bool(true)},
+	return c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: Namespace(), Force: new(true)},
 		&pb.FormatResponseProto{})
 }
 
@@ -139,12 +139,12 @@ func (c *Client) Journal(segment, first uint64, n, size int) error {
 // JournalCommitted is like Journal, but also tells the node that all earlier transactions are committed.
 func (c *Client) JournalCommitted(segment, first uint64, n, size int) error {
 	info := c.NextRequestInfo()
-	info.CommittedTxId = proto.Uint64(first - 1)
+	info.CommittedTxId = new(first - 1)
 	return c.journal(info, segment, first, n, size)
 }
 
 func (c *Client) journal(info *pb.RequestInfoProto, segment, first uint64, n, size int) error {
-	return c.Call("journal", &pb.JournalRequestProto{ReqInfo: info, FirstTxnId: &first, NumTxns: proto.Uint32(uint32(n)),
+	return c.Call("journal", &pb.JournalRequestProto{ReqInfo: info, FirstTxnId: &first, NumTxns: new(uint32(n)),
 		Records: Frames(first, n, size), SegmentTxnId: &segment}, &pb.JournalResponseProto{})
 }
 
@@ -284,7 +284,7 @@ func (c *Client) UpgradeAndRollBack() error {
 
 // FormatWithNameservice is like Format, but also sends a nameservice ID, as Hadoop 3.x clients do.
 func (c *Client) FormatWithNameservice(ns string) error {
-	return c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: Namespace(), NameServiceId: proto.String(ns)},
+	return c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: Namespace(), NameServiceId: new(ns)},
 		&pb.FormatResponseProto{})
 }
 

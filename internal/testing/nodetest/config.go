@@ -2,6 +2,7 @@ package nodetest
 
 import (
 	"errors"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -36,9 +37,7 @@ func Defines(keys map[string]string) []string {
 // With returns a copy of keys with additional settings, given as alternating names and values.
 func With(keys map[string]string, more ...string) map[string]string {
 	out := map[string]string{}
-	for k, v := range keys {
-		out[k] = v
-	}
+	maps.Copy(out, keys)
 	for i := 0; i+1 < len(more); i += 2 {
 		out[more[i]] = more[i+1]
 	}

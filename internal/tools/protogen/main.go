@@ -183,7 +183,7 @@ func (c config) descriptor(fd protoreflect.FileDescriptor, sources map[string]st
 		if p.Options == nil {
 			p.Options = &descriptorpb.FileOptions{}
 		}
-		p.Options.GoPackage = proto.String(c.goPackage)
+		p.Options.GoPackage = new(c.goPackage)
 	}
 	return p
 }

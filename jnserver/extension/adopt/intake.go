@@ -117,7 +117,7 @@ func (in *Intake) Find(damaged []storage.Segment, eager bool) (files []*Newcomer
 		}
 		replaces := slices.Contains(damaged, s)
 		if !f.matches(d.Data().FS(), info) || f.replacesDamaged != replaces {
-			*f = Newcomer{Segment: s, statCache: statCache{info: info, since: now}, replacesDamaged: replaces}
+			*f = Newcomer{Segment: s, info: info, since: now, replacesDamaged: replaces}
 		}
 		f.needsRead = f.readDue(now, eager) && !f.syncFailed
 		if f.needsRead || f.verified || !f.replacesDamaged {

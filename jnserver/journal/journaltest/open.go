@@ -50,7 +50,7 @@ type Env struct {
 
 // NewEnv returns an Env with the given file system and fetcher, and a fake clock.
 func NewEnv(fsys vfs.FS, fetcher journal.SegmentFetcher) Env {
-	return Env{Env: journal.Env{Clock: NewClock(), Fetcher: fetcher}, FS: fsys}
+	return Env{Clock: NewClock(), Fetcher: fetcher, FS: fsys}
 }
 
 // OpenJournal opens the journal in root without any extension.

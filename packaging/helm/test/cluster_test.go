@@ -136,8 +136,8 @@ func podOf(set *appsv1.StatefulSet, ordinal int) *corev1.Pod {
 	p.Name, p.Spec.Subdomain = fmt.Sprint(set.Name, "-", ordinal), set.Spec.ServiceName
 	p.Labels[appsv1.StatefulSetPodNameLabel] = p.Name
 	for _, claim := range set.Spec.VolumeClaimTemplates {
-		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: claim.Name, VolumeSource: corev1.VolumeSource{
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name + "-" + p.Name}}})
+		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: claim.Name,
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name + "-" + p.Name}})
 	}
 	return p
 }

@@ -116,7 +116,7 @@ func (n *network) serveNames(conn net.PacketConn) {
 func (n *network) answer(query dnsmessage.Message) *dnsmessage.Message {
 	q := query.Questions[0]
 	m := &dnsmessage.Message{Questions: query.Questions,
-		Header: dnsmessage.Header{ID: query.ID, Response: true, Authoritative: true, RCode: dnsmessage.RCodeNameError}}
+		ID: query.ID, Response: true, Authoritative: true, RCode: dnsmessage.RCodeNameError}
 	found := func(kind dnsmessage.Type, body dnsmessage.ResourceBody) {
 		if m.RCode = dnsmessage.RCodeSuccess; q.Type == kind {
 			m.Answers = append(m.Answers, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: body})

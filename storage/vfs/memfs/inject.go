@@ -201,8 +201,7 @@ func (f *injectFile) sync(kind string, sync func() error) error {
 	if err == nil {
 		return sync()
 	}
-	var lost *Lost
-	if errors.As(err, &lost) {
+	if lost, ok := errors.AsType[*Lost](err); ok {
 		f.loseUnsynced(lost.Keep)
 	}
 	return err

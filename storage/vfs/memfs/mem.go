@@ -86,7 +86,7 @@ func (m *Mem) walk(name string) (*node, error) {
 		return nil, syscall.EINVAL
 	}
 	n := m.root
-	for _, part := range strings.Split(path.Clean(name)[1:], "/") {
+	for part := range strings.SplitSeq(path.Clean(name)[1:], "/") {
 		if part == "" {
 			continue // the root itself
 		}

@@ -179,7 +179,7 @@ func TestHDFSChoosesProtection(t *testing.T) {
 				_, _ = conn.Write(saslMessage(fmt.Sprintf(`status:ERROR message:"got %s"`, chosen[1])))
 			}
 		})
-		s := &session{Config: Config{Root: "/", Caller: &admin.Caller{User: "u"}, protection: strings.Fields(c.levels)}, blockPool: new(atomic.Value)}
+		s := &session{Root: "/", Caller: &admin.Caller{User: "u"}, protection: strings.Fields(c.levels), blockPool: new(atomic.Value)}
 		s.nameNodeClient = &nameNodeClient{user: s.Caller, nameNode: admin.NameNode{Address: hdfstest.NameNode(t, nil, dataNode)},
 			backoffs: new(atomic.Int32), timeout: connectTimeout}
 		s.ctx, s.cancel = context.WithCancel(t.Context())
