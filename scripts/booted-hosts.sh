@@ -60,7 +60,6 @@ boot_hosts() {
   done
 }
 
-command -v java >/dev/null || lacking "there is no java"
+jdk=$(compat-tests/hadoop/jdk.sh 17) || lacking "there is no JDK 17"
 ./scripts/setup-server.sh network
 jars=$(go run ./compat-tests/fetch 3.4.2)
-jdk=$(dirname "$(dirname "$(readlink -f "$(command -v java)")")")

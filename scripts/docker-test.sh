@@ -87,7 +87,7 @@ command -v docker >/dev/null || missing+=(docker.io)
 docker compose version >/dev/null 2>&1 || command -v docker-compose >/dev/null || missing+=(docker-compose)
 command -v debootstrap >/dev/null || missing+=(debootstrap)
 # Maven downloads Hadoop's jars, and the tests read the edits with Hadoop's tools.
-command -v javac >/dev/null || missing+=(openjdk-17-jdk-headless)
+compat-tests/hadoop/jdk.sh 17 >/dev/null || missing+=(openjdk-17-jdk-headless)
 command -v mvn >/dev/null || missing+=(maven)
 if ! docker info >/dev/null 2>&1; then
   command -v dockerd >/dev/null || [[ " ${missing[*]} " == *" docker.io "* ]] || missing+=(docker.io)

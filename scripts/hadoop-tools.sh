@@ -4,10 +4,9 @@ set -euo pipefail
 PATH=$PATH:/usr/sbin # the KDC
 
 needs=() packages=()
-major=$(javac -version 2>&1 | sed -nE 's/^javac ([0-9]+).*/\1/p') || true
-if ! command -v java >/dev/null || [ "${major:-0}" -lt 17 ]; then
-  needs+=("a JDK 17 or later") packages+=(openjdk-17-jdk-headless)
-fi
+has_jdk() { "$(dirname "$0")/../compat-tests/hadoop/jdk.sh" "$1" &>/dev/null; }
+has_jdk 17 || needs+=("a JDK 17") packages+=(openjdk-17-jdk-headless)
+has_jdk 25 || needs+=("a JDK 25, such as Temurin's, in JAVA_HOME, on the PATH or in /usr/lib/jvm")
 for pair in mvn:maven krb5kdc:krb5-kdc kadmin.local:krb5-admin-server kinit:krb5-user curl:curl scp:openssh-client; do
   if ! command -v "${pair%%:*}" >/dev/null; then
     needs+=("${pair%%:*}") packages+=("${pair#*:}")
@@ -17,7 +16,7 @@ done
 {
   echo "The tests against real Hadoop cannot run. This machine lacks:"
   printf '  %s\n' "${needs[@]}"
-  echo "On Debian 12: sudo apt-get install ${packages[*]}"
+  [ ${#packages[@]} = 0 ] || echo "On Debian 12: sudo apt-get install ${packages[*]}"
   echo "make test needs only Go."
 } >&2
 exit 1

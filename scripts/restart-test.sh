@@ -157,10 +157,11 @@ run_site() { # run_site <simple or kerberos>
   finish "$name_node"
 }
 
-for program in curl java krb5kdc kadmin.local kinit; do command -v $program >/dev/null || lacking "there is no $program"; done
+for program in curl krb5kdc kadmin.local kinit; do command -v $program >/dev/null || lacking "there is no $program"; done
+jdk=$(compat-tests/hadoop/jdk.sh 17) || lacking "there is no JDK 17"
 jars=$(go run ./compat-tests/fetch 3.4.2)
 hdfs=org.apache.hadoop.hdfs
-jvm=(java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true -DHADOOP_USER_NAME=hdfs
+jvm=("$jdk/bin/java" -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true -DHADOOP_USER_NAME=hdfs
   -Djava.security.krb5.conf="$KRB5_CONFIG" -Djdk.net.hosts.file="$site/hosts" --add-opens=java.base/java.lang=ALL-UNNAMED
   -cp "$site:$jars/lib/*:$jars")
 make build

@@ -1,19 +1,13 @@
 #!/usr/bin/env bash
-# Installs any missing test dependencies: JDK 17 or later, Maven, a C compiler for the race detector, systemd-analyze
+# Installs any missing test dependencies: JDK 17, Maven, a C compiler for the race detector, systemd-analyze
 # for the unit file, the tools that the manual's commands use, a KDC, mkfs tools, a browser, tools for network
-# namespaces, nss_wrapper, an LDAP server, shellcheck, and Prometheus.
+# namespaces, nss_wrapper, an LDAP server, shellcheck, and Prometheus. Go and JDK 25 must already be installed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH=$PATH:/usr/sbin:/sbin # mkfs
 
-has_jdk() {
-  local major
-  major=$(javac -version 2>&1 | sed -nE 's/^javac ([0-9]+).*/\1/p') || return 1
-  [ -n "$major" ] && [ "$major" -ge 17 ]
-}
-
 missing=()
-has_jdk || missing+=(openjdk-17-jdk-headless)
+compat-tests/hadoop/jdk.sh 17 &>/dev/null || missing+=(openjdk-17-jdk-headless)
 for pair in mvn:maven gcc:gcc git:git make:make curl:curl scp:openssh-client systemd-analyze:systemd \
   krb5kdc:krb5-kdc kadmin.local:krb5-admin-server kinit:krb5-user mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs mkfs.btrfs:btrfs-progs \
   chromium:chromium pgrep:procps ip:iproute2 iptables-restore:iptables openssl:openssl shellcheck:shellcheck; do
@@ -38,5 +32,5 @@ if ! command -v promtool >/dev/null && [ ! -x .cache/prometheus/usr/bin/promtool
   rm -r "$package"
 fi
 go version
-javac -version
+./scripts/hadoop-tools.sh
 mvn -version | sed -n 1p

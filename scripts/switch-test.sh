@@ -106,7 +106,7 @@ refuses_with_restricted_jmx() {
 
 command -v curl >/dev/null || lacking "there is no curl"
 [ "$(uname -m)" = x86_64 ] || lacking "it installs the package for amd64"
-jdk=$(readlink -f "$(command -v java)") && jdk=${jdk%/bin/java}
+jdk=$(compat-tests/hadoop/jdk.sh 17) || lacking "there is no JDK 17"
 binds=(--bind-ro="$scratch/packages:/mnt" --bind-ro="$jdk:/opt/jdk" --bind-ro="$(go run ./compat-tests/fetch 3.4.2):/opt/hadoop")
 # Debian's JDK contains symbolic links into these directories.
 for settings in /etc/java-*; do [ ! -d "$settings" ] || binds+=(--bind-ro="$settings"); done

@@ -14,7 +14,7 @@ import (
 )
 
 // inspectScratch waits for the JVM of the rehearsal, and prints what would let a local user or the cluster reach it.
-const inspectScratch = `until pid=$(pgrep -f "^java .*$TMPDIR/gojn-rehearsal.*NameNode") || ! kill -0 $!; do sleep 0.1; done
+const inspectScratch = `until pid=$(pgrep -f "^[^ ]*/java .*$TMPDIR/gojn-rehearsal.*NameNode") || ! kill -0 $!; do sleep 0.1; done
 test "$(readlink /proc/$pid/ns/net)" = "$(readlink /proc/$$/ns/net)" || echo own-$((0))network
 grep -qz -e ^KRB5 /proc/$pid/environ || echo no-$((0))ticket
 stat -c mode-%a "$TMPDIR"/gojn-rehearsal.*

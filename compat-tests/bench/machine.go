@@ -30,7 +30,7 @@ func gatherFacts(ctx context.Context, disks []string, install *hadoop.Installati
 	if release, _, changed := strings.Cut(version, "+"); changed {
 		version = "a development version of " + release // The figures of a release are measured before its commit exists.
 	}
-	java, err := output(ctx, root, "java", "-version")
+	java, err := output(ctx, root, install.Tool("java"), "-version")
 	if err != nil {
 		return nil, err
 	}

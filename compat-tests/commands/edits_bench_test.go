@@ -58,7 +58,7 @@ func BenchmarkEdits(b *testing.B) {
 	for _, release := range hadoop.Releases() {
 		install, err := hadoop.Provision(b.Context(), release)
 		fatal(err)
-		measure("oev-"+release.Version, "java", append(release.JVM(), "-cp", install.ClassPath(),
+		measure("oev-"+release.Version, install.Tool("java"), append(release.JVM(), "-cp", install.ClassPath(),
 			"org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer", "-i", file, "-o", os.DevNull)...)
 	}
 }

@@ -31,7 +31,7 @@ func main() {
 		os.Exit(130)
 	case errors.Is(err, hadoop.ErrNoRuntime):
 		fmt.Printf("\nThe demo runs real Hadoop and cannot do so here: %v.\n"+
-			"It needs java and javac of a JDK 17 or later, and mvn (Maven) to fetch Hadoop's jars. On Debian:\n"+
+			"It needs a JDK 17, and mvn (Maven) to fetch Hadoop's jars. On Debian 12:\n"+
 			"  apt-get install openjdk-17-jdk-headless maven\n", err)
 		os.Exit(1)
 	case err != nil:

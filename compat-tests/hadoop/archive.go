@@ -23,7 +23,7 @@ func (i *Installation) WithArchive(ctx context.Context) (*Installation, error) {
 		if err := os.WriteFile(list, []byte(classes), 0o644); err != nil {
 			return err
 		}
-		dump := exec.CommandContext(ctx, "java", "-Xshare:dump", "-Xmx512m", "-XX:SharedClassListFile="+list,
+		dump := exec.CommandContext(ctx, i.Tool("java"), "-Xshare:dump", "-Xmx512m", "-XX:SharedClassListFile="+list,
 			"-XX:SharedArchiveFile="+filepath.Join(tmp, "classes.jsa"), "-cp", i.jars())
 		if out, err := dump.CombinedOutput(); err != nil {
 			return fmt.Errorf("%w\n%s", err, out)

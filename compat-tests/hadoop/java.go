@@ -36,7 +36,7 @@ func (i *Installation) argv(c javaCommand, tmp string, more ...string) []string 
 	if flags == nil {
 		flags = i.QuickJVM(c.heap)
 	}
-	argv := append([]string{"java"}, flags...)
+	argv := append([]string{i.Tool("java")}, flags...)
 	argv = append(argv, "-Djava.net.preferIPv4Stack=true", "-Djava.io.tmpdir="+tmp)
 	argv = append(argv, i.Release.jvm...)
 	path := append([]string{i.jars()}, more...)
@@ -100,7 +100,7 @@ func (i *Installation) Compile(ctx context.Context, name string, sources map[str
 			}
 			argv = append(argv, path)
 		}
-		if out, err := exec.CommandContext(ctx, "javac", argv...).CombinedOutput(); err != nil {
+		if out, err := exec.CommandContext(ctx, i.Tool("javac"), argv...).CombinedOutput(); err != nil {
 			return fmt.Errorf("javac: %w\n%s", err, out)
 		}
 		return nil
@@ -116,5 +116,5 @@ func (i *Installation) ClassPath(more ...string) string {
 	return strings.Join(append(slices.Clone(more), i.dir, i.jars()), ":")
 }
 
-// JVM returns the flags that the release needs to run on JDK 17.
+// JVM returns the flags that the release needs to run on its JDK.
 func (r Release) JVM() []string { return slices.Clone(r.jvm) }

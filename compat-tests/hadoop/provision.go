@@ -26,11 +26,15 @@ type Installation struct {
 	Release Release
 	dir     string
 	cache   string
+	jdk     string   // the directory of the release's JDK
 	sharing []string // JVM flags for class data sharing; see WithArchive
 }
 
 // Dir returns the directory that contains lib/ (the jars), webapps/, and log4j.properties.
 func (i *Installation) Dir() string { return i.dir }
+
+// Tool returns the path of a program, such as java, in the JDK on which the release runs.
+func (i *Installation) Tool(name string) string { return filepath.Join(i.jdk, "bin", name) }
 
 var pom = template.Must(template.New("pom").Parse(`<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
@@ -104,7 +108,8 @@ func Provision(ctx context.Context, release Release) (*Installation, error) {
 // other arguments, since the result is reused.
 func ProvisionWith(ctx context.Context, release Release, name string, artifacts []string,
 	finish func(dir string) error) (*Installation, error) {
-	if err := findTools("java", "javac"); err != nil {
+	jdk, err := FindJDK(ctx, release.jdk)
+	if err != nil {
 		return nil, err
 	}
 	cache, err := cacheRoot()
@@ -134,7 +139,7 @@ func ProvisionWith(ctx context.Context, release Release, name string, artifacts 
 	if err != nil {
 		return nil, fmt.Errorf("provision Hadoop %s: %w", release.Version, err)
 	}
-	return &Installation{Release: release, dir: dir, cache: cache}, nil
+	return &Installation{Release: release, dir: dir, cache: cache, jdk: jdk}, nil
 }
 
 // project returns a Maven POM that depends on the release and on the artifacts in more.

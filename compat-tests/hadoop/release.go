@@ -11,9 +11,16 @@ type Release struct {
 	// pinned lists further artifacts as group:artifact:version. Without them, Maven would choose different versions
 	// than Hadoop's own build (hadoop-project), and classes would be missing.
 	pinned []string
-	// jvm holds the flags that the release needs to run on JDK 17, the oldest JDK that 3.5.0 supports.
+	// jdk is the major version of the JDK on which the release runs, and jvm holds the flags that it needs there.
+	jdk int
 	jvm []string
 }
+
+// The JDKs of the tests. Hadoop before 3.4.3 cannot run on the current one, in which Subject.getSubject always throws.
+const (
+	OldJDK     = 17
+	CurrentJDK = 25
+)
 
 // openInternals holds the flags that open JDK internals to releases that predate Java modules.
 var openInternals = []string{
@@ -38,14 +45,14 @@ var (
 	Hadoop277 = Release{Version: "2.7.7", Layout: -63, artifacts: []string{"hadoop-common", "hadoop-hdfs"}, pinned: []string{
 		"org.apache.httpcomponents:httpclient:4.2.5", // a standby needs its URIBuilder to upload an image
 		"org.apache.httpcomponents:httpcore:4.2.5",
-	}, jvm: openInternals}
-	Hadoop2102 = Release{Version: "2.10.2", Layout: -63, artifacts: withClient, jvm: openInternals}
-	Hadoop314  = Release{Version: "3.1.4", Layout: -64, artifacts: withClient, pinned: activation, jvm: openInternals}
-	Hadoop324  = Release{Version: "3.2.4", Layout: -65, artifacts: withClient, jvm: openInternals}
-	Hadoop336  = Release{Version: "3.3.6", Layout: -66, artifacts: withClient, jvm: openLang}
-	Hadoop342  = Release{Version: "3.4.2", Layout: -67, artifacts: withClient, jvm: openLang}
-	Hadoop343  = Release{Version: "3.4.3", Layout: -67, artifacts: withClient, jvm: openLang}
-	Hadoop350  = Release{Version: "3.5.0", Layout: -67, artifacts: withClient, jvm: openLang}
+	}, jdk: OldJDK, jvm: openInternals}
+	Hadoop2102 = Release{Version: "2.10.2", Layout: -63, artifacts: withClient, jdk: OldJDK, jvm: openInternals}
+	Hadoop314  = Release{Version: "3.1.4", Layout: -64, artifacts: withClient, pinned: activation, jdk: OldJDK, jvm: openInternals}
+	Hadoop324  = Release{Version: "3.2.4", Layout: -65, artifacts: withClient, jdk: OldJDK, jvm: openInternals}
+	Hadoop336  = Release{Version: "3.3.6", Layout: -66, artifacts: withClient, jdk: OldJDK, jvm: openLang}
+	Hadoop342  = Release{Version: "3.4.2", Layout: -67, artifacts: withClient, jdk: OldJDK, jvm: openLang}
+	Hadoop343  = Release{Version: "3.4.3", Layout: -67, artifacts: withClient, jdk: CurrentJDK, jvm: openLang}
+	Hadoop350  = Release{Version: "3.5.0", Layout: -67, artifacts: withClient, jdk: CurrentJDK, jvm: openLang}
 )
 
 // Releases returns the releases on which most scenarios run: the oldest supported release, followed by one from each of

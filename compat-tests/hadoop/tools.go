@@ -1,11 +1,15 @@
 package hadoop
 
 import (
+	"context"
+	_ "embed"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
+	"strings"
 )
 
 // ErrNoRuntime indicates that a program needed by the tests is not installed. Tests skip on this error unless
@@ -23,6 +27,21 @@ func findTools(names ...string) error {
 		}
 	}
 	return nil
+}
+
+// The shell tests run this script too.
+//
+//go:embed jdk.sh
+var jdkScript string
+
+// FindJDK returns the directory of a JDK with the given major version. The error wraps [ErrNoRuntime].
+func FindJDK(ctx context.Context, major int) (string, error) {
+	out, err := exec.CommandContext(ctx, "sh", "-c", jdkScript, "jdk.sh", strconv.Itoa(major)).CombinedOutput()
+	text := strings.TrimSpace(string(out))
+	if err != nil {
+		return "", fmt.Errorf("%w: %s: %w", ErrNoRuntime, text, err)
+	}
+	return text, nil
 }
 
 // RepositoryRoot returns the nearest directory at or above the working directory that contains go.mod.

@@ -39,7 +39,7 @@ func (s *Site) RunDaemonsAs(name string) error {
 		return nil
 	}
 	original := s.Install // The repository is in a private directory.
-	s.Install = &Installation{Release: original.Release, dir: filepath.Join(s.Dir, "hadoop"), cache: original.cache}
+	s.Install = &Installation{Release: original.Release, dir: filepath.Join(s.Dir, "hadoop"), cache: original.cache, jdk: original.jdk}
 	return os.CopyFS(s.Install.dir, os.DirFS(original.dir))
 }
 

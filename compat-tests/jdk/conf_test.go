@@ -43,9 +43,11 @@ var port = regexp.MustCompile(`:88\b|[\[\],]`)
 
 // TestKrb5Conf: for thousands of krb5.conf files that the JDK accepts, gojn reads the same default realm, ordered list
 // of KDCs, encryption types, host realm, and cross-realm path.
-func TestKrb5Conf(t *testing.T) {
+func TestKrb5Conf(t *testing.T) { onEachJDK(t, testKrb5Conf) }
+
+func testKrb5Conf(t *testing.T, j *jdk) {
 	t.Parallel()
-	j, r := startJDK(t), rand.New(rand.NewPCG(1, 1))
+	r := rand.New(rand.NewPCG(1, 1))
 	forms, err := filepath.Glob("../../internal/config/krb5conf/testdata/*.conf")
 	nodetest.Must(t, err)
 	// Disable DNS lookups.

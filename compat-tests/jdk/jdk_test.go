@@ -43,14 +43,27 @@ func writeTempFile(t *testing.T, text string) string {
 
 // A jdk is a JVM that runs testdata/Kerberos.java.
 type jdk struct {
-	t   *testing.T
-	in  io.Writer
-	out *bufio.Reader
+	t     *testing.T
+	major int
+	in    io.Writer
+	out   *bufio.Reader
 }
 
-func startJDK(t *testing.T) *jdk {
+// onEachJDK runs test against each JDK on which the tests run Hadoop.
+func onEachJDK(t *testing.T, test func(*testing.T, *jdk)) {
+	for _, major := range []int{hadoop.OldJDK, hadoop.CurrentJDK} {
+		t.Run(fmt.Sprint(major), func(t *testing.T) { test(t, startJDK(t, major)) })
+	}
+}
+
+func startJDK(t *testing.T, major int) *jdk {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), tool(t, "java"), "-XX:TieredStopAtLevel=1",
+	home, err := hadoop.FindJDK(t.Context(), major)
+	if err != nil && !hadoop.Required() {
+		t.Skip(err)
+	}
+	nodetest.Must(t, err)
+	cmd := exec.CommandContext(t.Context(), filepath.Join(home, "bin", "java"), "-XX:TieredStopAtLevel=1",
 		"-Djdk.net.hosts.file="+writeTempFile(t, "127.0.0.1 localhost"),
 		"-Djava.security.krb5.conf="+writeTempFile(t, ""),
 		"--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED", "testdata/Kerberos.java")
@@ -59,7 +72,7 @@ func startJDK(t *testing.T) *jdk {
 	cmd.Stderr = t.Output()
 	nodetest.Must(t, errors.Join(errIn, errOut, cmd.Start()))
 	t.Cleanup(func() { _ = cmd.Wait() }) // canceling the context has killed the JVM
-	return &jdk{t, in, bufio.NewReader(out)}
+	return &jdk{t, major, in, bufio.NewReader(out)}
 }
 
 func (j *jdk) ask(words ...string) (string, error) {

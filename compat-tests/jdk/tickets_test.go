@@ -14,6 +14,7 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
+	"gojn/compat-tests/hadoop"
 	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/testing/nodetest"
@@ -22,9 +23,11 @@ import (
 const allowWeak = "allow_weak_crypto = true\n"
 
 // TestTickets: gojn and the JDK interoperate using tickets from a real KDC. The subtests share one JVM and one realm.
-func TestTickets(t *testing.T) {
+func TestTickets(t *testing.T) { onEachJDK(t, testTickets) }
+
+func testTickets(t *testing.T, j *jdk) {
 	t.Parallel()
-	j, r := startJDK(t), startRealm(t, "EXAMPLE.COM")
+	r := startRealm(t, "EXAMPLE.COM")
 	for name, test := range map[string]func(*testing.T, *jdk, *realm){
 		"logins": testLogins, "permitted": testPermittedEnctypes, "messages": testWrapUnwrap,
 		"other realms": testCrossRealm, "cache": testTicketCache,
@@ -111,6 +114,10 @@ func addOldKeys(before bool) func(*keytab.Keytab) {
 
 // testLogins checks that gojn and the JDK can log in with the same keytabs, and accept each other's tickets.
 func testLogins(t *testing.T, j *jdk, r *realm) {
+	allowRC4 := allowWeak
+	if j.major == hadoop.CurrentJDK { // RC4 is not among its default types.
+		allowRC4 += "default_tkt_enctypes = aes256-cts rc4-hmac"
+	}
 	for principal, options := range map[string][]string{"plain/h@EXAMPLE.COM": nil, "pre auth/h@EXAMPLE.COM": {"+requires_preauth"}} {
 		whole := r.add(principal, append(options, "-kvno", "3")...)
 		for _, c := range []struct {
@@ -133,7 +140,7 @@ func testLogins(t *testing.T, j *jdk, r *realm) {
 			{name: "only AES128", change: keepKeyTypes(17), partial: true},
 			{name: "only SHA-384", change: keepKeyTypes(20), partial: true},
 			{name: "only SHA-256", change: keepKeyTypes(19), partial: true},
-			{name: "only RC4", lines: allowWeak, change: keepKeyTypes(23), partial: true},
+			{name: "only RC4", lines: allowRC4, change: keepKeyTypes(23), partial: true},
 			{name: "no type that is allowed", lines: "default_tkt_enctypes = aes256-cts", change: keepKeyTypes(17), fails: true},
 			{name: "wrong keys", change: func(k *keytab.Keytab) {
 				for _, e := range k.Entries {
@@ -171,7 +178,8 @@ func testPermittedEnctypes(t *testing.T, j *jdk, r *realm) {
 		{"aes256-cts", "aes128-cts", "permitted_enctypes = aes256-cts", false, false},
 		{"aes256-cts", "aes128-cts", "permitted_enctypes = aes128-cts", true, true},
 		{"aes256-cts", "rc4-hmac", "", false, false},
-		{"aes256-cts", "rc4-hmac", allowWeak, true, true},
+		{"aes256-cts", "rc4-hmac", allowWeak, true, j.major == hadoop.OldJDK},
+		{"aes256-cts", "rc4-hmac", allowWeak + "permitted_enctypes = aes256-cts rc4-hmac", true, true},
 		{"aes256-cts", "rc4-hmac", allowWeak + "permitted_enctypes = aes256-cts", false, false},
 		{"rc4-hmac", "aes256-cts", allowWeak, true, true},
 		{"rc4-hmac", "aes256-cts", "permitted_enctypes = aes256-cts", false, false},

@@ -179,7 +179,7 @@ var lightJVM = []string{"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-Use
 
 // javaNode returns the command line of the Java JournalNode, without the main class.
 func (i *installation) javaNode() []string {
-	argv := append([]string{"java", "-Xmx256m"}, lightJVM...)
+	argv := append([]string{i.jars.Tool("java"), "-Xmx256m"}, lightJVM...)
 	argv = append(argv, i.release.jvm()...)
 	// Name log4j.properties explicitly, because some jars contain their own.
 	return append(argv, "-Dlog4j.configuration=file:"+filepath.Join(i.jars.Dir(), "log4j.properties"), "-cp", i.jars.ClassPath(i.javaMain))
@@ -187,7 +187,7 @@ func (i *installation) javaNode() []string {
 
 // argv returns the command line of the tests' JVM.
 func (j job) argv() []string {
-	argv := append([]string{"java", "-Xmx1024m", "-XX:+HeapDumpOnOutOfMemoryError", "-XX:HeapDumpPath=" + j.dir}, lightJVM...)
+	argv := append([]string{j.install.jars.Tool("java"), "-Xmx1024m", "-XX:+HeapDumpOnOutOfMemoryError", "-XX:HeapDumpPath=" + j.dir}, lightJVM...)
 	argv = append(argv, j.install.release.jvm()...)
 	side, stop := "ours", "term"
 	if j.java {

@@ -16,6 +16,7 @@ public class Kerberos {
   static Subject subject;
   static GSSContext context;
 
+  @SuppressWarnings("removal") // JDK 17 lacks Subject.callAs
   public static void main(String[] args) throws Exception {
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
     for (String line; (line = in.readLine()) != null; ) {

@@ -51,7 +51,7 @@ var build = sync.OnceValue(func() error {
 // child exits. It returns an empty cluster in the child and nil in the parent.
 func isolated(t *testing.T, release hadoop.Release) *cluster {
 	t.Parallel()
-	requirePrograms(t, "helm", "ip", "iptables-restore", "nsenter", "chroot", "java", "javac")
+	requirePrograms(t, "helm", "ip", "iptables-restore", "nsenter", "chroot")
 	if _, err := output("unshare", "--net", "--mount", "true"); err != nil {
 		skipOrFail(t, err)
 	}
