@@ -42,7 +42,7 @@ const replacedPrefix = "gojn.replaced."
 // ReadTree reads the directory <edits dir>/<journal>. It returns an error if a finalized segment cannot be parsed. So
 // that trees can be compared, it omits:
 //
-//   - the process ID in in_use.lock, and the date on the first line of VERSION;
+//   - the process ID in in_use.lock, the date on the first line of VERSION, and the order of its keys, which depends on the JDK;
 //   - gojn's own files and its extra copies of files;
 //   - the modes of the directories with edits, which Java leaves open to everyone after an upgrade and in Hadoop 2;
 //   - an empty committed-txid, which the Java JournalNode creates when it tries to read the file;
@@ -100,11 +100,11 @@ func readTreeFile(name string) (string, error) {
 	case base == "in_use.lock":
 		return "", nil
 	case base == "VERSION":
-		if !strings.HasPrefix(string(data), "#") {
-			return string(data), nil
+		properties := string(data)
+		if strings.HasPrefix(properties, "#") {
+			_, properties, _ = strings.Cut(properties, "\n")
 		}
-		_, properties, _ := strings.Cut(string(data), "\n")
-		return properties, nil
+		return strings.Join(slices.Sorted(strings.Lines(properties)), ""), nil
 	case base == committedName && len(data) == 8:
 		return strconv.FormatInt(int64(binary.BigEndian.Uint64(data)), 10), nil
 	case asideName.MatchString(base):
