@@ -12,7 +12,7 @@ func OwnJars(ctx context.Context, version string) ([]string, error) {
 	for _, name := range []string{"auth", "common", "hdfs"} {
 		artifacts = append(artifacts, "org.apache.hadoop:hadoop-"+name+":"+version+" without *:*")
 	}
-	install, err := ProvisionWith(ctx, Release{Version: version}, "-own", artifacts, nil)
+	install, err := ProvisionWith(ctx, Release{Version: version, jdk: OldJDK}, "-own", artifacts, nil)
 	if err != nil {
 		return nil, err
 	}
