@@ -19,6 +19,9 @@ const (
 	clientLife = 500 * time.Millisecond
 	// readAttempts is the maximum number of attempts for each read.
 	readAttempts = 4
+	// reportWait is how long a new view waits for the locations of blocks. A NameNode that has restarted from an fsimage without
+	// blocks leaves safe mode before the DataNode has reported.
+	reportWait = 10 * time.Second
 )
 
 // A NameNode reads the clients' directories from one NameNode, which may be a standby that allows stale reads. It
@@ -30,12 +33,15 @@ type NameNode struct {
 	roots   []string
 	client  *hdfs.Client
 	since   time.Time
+	created time.Time
 }
 
 var _ oracle.Namespace = (*NameNode)(nil)
 
 // View returns a view of the given Load root directories on the NameNode at address.
-func View(address string, roots []string) *NameNode { return &NameNode{address: address, roots: roots} }
+func View(address string, roots []string) *NameNode {
+	return &NameNode{address: address, roots: roots, created: time.Now()}
+}
 
 // Close closes the connection.
 func (n *NameNode) Close() {
@@ -112,9 +118,14 @@ func (n *NameNode) Has(name string) (found bool, err error) {
 
 // Read returns a file's bytes.
 func (n *NameNode) Read(name string) (content []byte, err error) {
-	err = n.withRetry(func(client *hdfs.Client) (err error) {
-		content, err = readFile(client, name)
-		return err
-	})
-	return content, err
+	for {
+		err = n.withRetry(func(client *hdfs.Client) (err error) {
+			content, err = readFile(client, name)
+			return err
+		})
+		if err == nil || !strings.Contains(err.Error(), "no available datanodes") || time.Since(n.created) > reportWait {
+			return content, err
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
 }
