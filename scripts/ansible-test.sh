@@ -13,7 +13,7 @@ kind=$1 hosts=(m1 m2 m3 m4) jn_conf=conf nn_conf=conf
 
 site=$scratch/site # has the same path on each host
 venvs=$(realpath -m "$(dirname "$cache")/ansible") # A venv records its path, and .cache may be a link in a temporary clone.
-oldest=$venvs/ansible-core-2.15.13 newest=$venvs/ansible-lint-26.11.0 # The linter brings a recent ansible-core.
+oldest=$venvs/ansible-core-2.15.13 newest=$venvs/ansible-lint-27.1.0 # The linter brings a recent ansible-core.
 export KRB5_CONFIG=$site/krb5.conf KRB5_KDC_PROFILE=$site/kdc.conf KRB5CCNAME=FILE:$scratch/tickets
 stop_clients() {
   [ -z "${playbook:-}" ] || kill -KILL -- "-$playbook" 2>/dev/null || true
@@ -21,14 +21,17 @@ stop_clients() {
 }
 trap '[ $? = 0 ] || failed=1; stop_clients; halt_hosts' EXIT
 
+make_venv() { # make_venv <python> <venv>
+  local package
+  package=$(basename "$2")
+  ! "$2/bin/ansible-playbook" --version </dev/null >/dev/null 2>&1 || return 0
+  "$1" -m venv --clear "$2"
+  "$2/bin/pip" install -q --disable-pip-version-check "${package%-*}==${package##*-}"
+}
+
 install_ansible() {
-  local venv package
-  for venv in "$oldest" "$newest"; do
-    package=$(basename "$venv")
-    ! "$venv/bin/ansible-playbook" --version </dev/null >/dev/null 2>&1 || continue
-    python3 -m venv --clear "$venv"
-    "$venv/bin/pip" install -q --disable-pip-version-check "${package%-*}==${package##*-}"
-  done
+  make_venv /usr/bin/python3 "$oldest" # It fails on Python 3.14 and later, so it gets Debian's.
+  make_venv python3 "$newest"
 }
 
 make_realm() {
