@@ -29,11 +29,6 @@ make_venv() { # make_venv <python> <venv>
   "$2/bin/pip" install -q --disable-pip-version-check "${package%-*}==${package##*-}"
 }
 
-install_ansible() {
-  make_venv /usr/bin/python3 "$oldest" # It fails on Python 3.14 and later, so it gets Debian's.
-  make_venv python3 "$newest"
-}
-
 make_realm() {
   local host service
   printf '%s\n' '[libdefaults]' 'default_realm = EXAMPLE.COM' 'dns_canonicalize_hostname = false' 'qualify_shortname = ""' 'rdns = false' \
@@ -327,7 +322,8 @@ lint() { (cd packaging/ansible && PATH=$newest/bin:$PATH ansible-lint --offline 
 
 for program in curl krb5kdc kadmin.local kinit; do command -v $program >/dev/null || lacking "there is no $program"; done
 ./scripts/setup-server.sh ansible
-install_ansible
+make_venv /usr/bin/python3 "$oldest" # It fails on Python 3.14 and later, so it gets Debian's.
+make_venv python3 "$newest"
 install -d "$site"
 write_inventory
 expect "ansible-lint passes" "*Passed: 0 failure(s), 0 warning(s)*" lint
