@@ -13,9 +13,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/admin/backup"
 	"gojn/internal/admin/editops"
 	"gojn/internal/admin/edits"
+	"gojn/internal/admin/restore"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )
@@ -106,7 +106,7 @@ func parseBounds(t *tool, allowTimes bool) (within storage.Range, f edits.Filter
 		}
 		text := t.String(limit.name)
 		n, err := strconv.ParseInt(text, 10, 64)
-		at, isTime := backup.ParseTime(text)
+		at, isTime := restore.ParseTime(text)
 		switch {
 		case err == nil && n >= 1:
 			*limit.id = storage.TxID(n)

@@ -12,6 +12,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/admin/restore"
 	"gojn/internal/base/shell"
 )
 
@@ -40,7 +41,7 @@ command refuses, and 2 after an error.`,
 			targetConfigFlag(),
 		),
 		Action: toolAction(2, func(t *tool) error {
-			err := restore(t)
+			err := runRestore(t)
 			if filestore.Refused(err) {
 				return refuseRestore(t, err.Error())
 			}
@@ -53,22 +54,22 @@ func refuseRestore(t *tool, why string) error {
 	return t.reportOutcome(false, map[string]any{"ok": false, "error": why}, func() { t.linef("refused: %s", why) })
 }
 
-func restore(t *tool) error {
+func runRestore(t *tool) error {
 	conf, err := targetConf(t)
 	if err != nil {
 		return err
 	}
-	underSystemd, err := backup.ParseDaemons(t.String("systemd"))
+	underSystemd, err := restore.ParseDaemons(t.String("systemd"))
 	if err != nil {
 		return fmt.Errorf("--systemd: %w", err)
 	}
-	var to backup.Point
+	var to restore.Point
 	verify := t.Bool("dry-run") && !t.IsSet("to") && len(t.positional) == 1
 	if !verify {
 		if !t.IsSet("to") || len(t.positional) < 2 {
 			return errors.New("a restore needs --to and a new directory; restore --dry-run TARGET lists what can be restored")
 		}
-		if to, err = backup.ParsePoint(t.String("to")); err != nil {
+		if to, err = restore.ParsePoint(t.String("to")); err != nil {
 			return fmt.Errorf("--to: %w", err)
 		}
 	}
@@ -86,7 +87,7 @@ func restore(t *tool) error {
 	case len(journals) > 1:
 		return fmt.Errorf("the backup has several journals: choose one of %s with --journal", strings.Join(journals, ", "))
 	}
-	plan, err := target.Plan(t.ctx, journals[0], to, t.positional[1], liveJournal(t, journals[0]), t.progress("verifying"))
+	plan, err := restore.NewPlan(t.ctx, target, journals[0], to, t.positional[1], liveJournal(t, journals[0]), t.progress("verifying"))
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func restore(t *tool) error {
 }
 
 // liveJournal returns a function that looks up the named journal in the running cluster that the site files describe.
-func liveJournal(t *tool, name string) backup.LiveJournalFunc {
+func liveJournal(t *tool, name string) restore.LiveJournalFunc {
 	return func() (backup.Source, error) {
 		cluster, err := t.cluster()
 		if err != nil {
@@ -112,11 +113,11 @@ func liveJournal(t *tool, name string) backup.LiveJournalFunc {
 }
 
 // writeRestore prints only comments, because the operations contain names that any user of HDFS can choose.
-func writeRestore(t *tool, plan *backup.Plan) error {
+func writeRestore(t *tool, plan *restore.Plan) error {
 	notef := func(format string, args ...any) { t.notef("# "+format, args...) }
 	notef("%s: %v at txid %d, from the fsimage at txid %d; segments: %d",
 		plan.Journal, plan.Namespace, plan.TxID, plan.Image, plan.Segments)
-	if plan.Use == backup.JournalKept {
+	if plan.Use == restore.JournalKept {
 		notef("Last operation from the backup: %s", shell.Defuse(plan.LastKept))
 		notef("No operation is dropped: the journal has the later operations.")
 	} else {
@@ -141,15 +142,15 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 }
 
 // printRestoreSteps prints the commands inside comments too, so that pasting the whole screen starts no restore.
-func printRestoreSteps(t *tool, plan *backup.Plan, verb string) {
+func printRestoreSteps(t *tool, plan *restore.Plan, verb string) {
 	linef := func(format string, args ...any) { t.linef("%s", strings.TrimSpace("# "+fmt.Sprintf(format, args...))) }
 	linef("%s %s and the script %s. The cluster is unchanged.", verb, plan.Dir, plan.Script)
 	linef("To test the backup while HDFS runs: bash %s rehearse", shell.Quote(plan.Script))
 	linef("")
 	switch plan.Use {
-	case backup.JournalKept:
+	case restore.JournalKept:
 		linef("The journal continues where the backup ends. These steps keep the journal, and the NameNodes read all its edits.")
-	case backup.JournalUnknown:
+	case restore.JournalUnknown:
 		linef("The JournalNodes could not be queried. These steps restore to txid %d, and work only if the nodes have no journal.", plan.TxID)
 	default:
 		linef("These steps restore the cluster to txid %d, and move aside what they replace.", plan.TxID)

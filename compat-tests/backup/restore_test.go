@@ -14,7 +14,7 @@ import (
 	"gojn/compat-tests/internal/hacluster"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/operator"
-	"gojn/internal/admin/backup"
+	"gojn/internal/admin/restore"
 )
 
 var mixedJournals = []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours}
@@ -74,13 +74,13 @@ func TestRestore_Steps(t *testing.T) {
 		if site.Install.Release.Version == hadoop.Hadoop342.Version {
 			o.Cite("restore.md#the-commands")
 			// The first attempt ends before the DataNode starts, since a repeated step would not stop it again.
-			fileCheck := slices.IndexFunc(steps, func(s backup.Step) bool { return strings.HasPrefix(s.What, "CHECK THAT") })
+			fileCheck := slices.IndexFunc(steps, func(s restore.Step) bool { return strings.HasPrefix(s.What, "CHECK THAT") })
 			o.FollowRestore(steps[:fileCheck+1])
 		}
 		o.FollowRestore(steps)
 		requireSecondMkdirUndone(o)
 		for _, n := range o.NameNodes {
-			stop := steps[slices.IndexFunc(steps, func(s backup.Step) bool { return s.Where == "each NameNode" })]
+			stop := steps[slices.IndexFunc(steps, func(s restore.Step) bool { return s.Where == "each NameNode" })]
 			if output := o.Paste(n.RPC, stop.Commands[0]); !strings.Contains(output, "Nothing was changed") || !n.Running() {
 				t.Errorf("a step of a finished restore has stopped %s", n.ID)
 			}
@@ -98,7 +98,9 @@ func TestRestore_WrongManager(t *testing.T) {
 		txid := backUpTwoMkdirs(o, "")
 		check(t, o.GiveToDaemons(filepath.Join(o.Dir, "saved")))
 		o.IsServiceUser = true
-		var result struct{ Restore struct{ Steps []backup.Step } }
+		var result struct {
+			Restore struct{ Steps []restore.Step }
+		}
 		check(t, json.Unmarshal([]byte(o.RunRestore("saved", "--json --to "+txid)), &result))
 		steps := result.Restore.Steps
 

@@ -11,7 +11,7 @@ import (
 
 	"gojn/compat-tests/internal/hacluster"
 	"gojn/compat-tests/internal/harness"
-	"gojn/internal/admin/backup"
+	"gojn/internal/admin/restore"
 )
 
 // Restore runs journalnode restore, runs each printed step on the machines that it names, and returns the output. The
@@ -59,10 +59,10 @@ func (o *Operator) mustPaste(machine, commands string) string {
 var printedStep = regexp.MustCompile(`(?m)^# +\d+\. On (.*?): (bash .* \d+)  # (.*)$`)
 
 // ParseRestoreSteps returns the steps in the text that restore prints. Each command first copies the script to a directory for its machine.
-func ParseRestoreSteps(printed string) (steps []backup.Step) {
+func ParseRestoreSteps(printed string) (steps []restore.Step) {
 	copyScript := fmt.Sprintf(`mkdir -p "../on-$MACHINE" && cd "../on-$MACHINE" && cp %s . && `, RestoreScript(printed))
 	for _, m := range printedStep.FindAllStringSubmatch(printed, -1) {
-		steps = append(steps, backup.Step{Where: m[1], What: m[3], Commands: []string{copyScript + m[2]}})
+		steps = append(steps, restore.Step{Where: m[1], What: m[3], Commands: []string{copyScript + m[2]}})
 	}
 	return steps
 }
@@ -73,7 +73,7 @@ func RestoreScript(printed string) string {
 }
 
 // FollowRestore runs each command of the steps in a new shell. All must succeed.
-func (o *Operator) FollowRestore(steps []backup.Step) {
+func (o *Operator) FollowRestore(steps []restore.Step) {
 	o.T.Helper()
 	o.startsInBackground = true
 	defer func() { o.startsInBackground = false }()
@@ -106,7 +106,7 @@ func (o *Operator) FollowRestore(steps []backup.Step) {
 }
 
 // MachinesOfStep returns the machines on which a step of a restore must run. No machine runs gojn-backup.
-func (o *Operator) MachinesOfStep(step backup.Step, all []backup.Step) (machines []string) {
+func (o *Operator) MachinesOfStep(step restore.Step, all []restore.Step) (machines []string) {
 	switch step.Where {
 	case "each DataNode":
 		return []string{dataNodeMachine}
@@ -118,7 +118,7 @@ func (o *Operator) MachinesOfStep(step backup.Step, all []backup.Step) (machines
 		}
 	}
 	for _, n := range o.AllNameNodes() {
-		names := func(s backup.Step) bool { return strings.HasPrefix(s.Where, n.ID+" (") }
+		names := func(s restore.Step) bool { return strings.HasPrefix(s.Where, n.ID+" (") }
 		isOther := step.Where == "each other NameNode" && !slices.ContainsFunc(all, names)
 		if step.Where == "each NameNode" || names(step) || isOther {
 			machines = append(machines, n.RPC)

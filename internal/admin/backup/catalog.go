@@ -15,41 +15,47 @@ import (
 	"gojn/storage"
 )
 
-// A catalog holds the metadata of all readable entries in a journal's backup.
-type catalog struct {
+// A Catalog holds the metadata of all readable entries in a journal's backup.
+type Catalog struct {
 	*chain
-	// runs lists the entries in chain order, split into unbroken runs. A new run starts wherever ContiguousFrom changes
+	// Runs lists the entries in chain order, split into unbroken runs. A new run starts wherever ContiguousFrom changes
 	// or the hash chain is broken.
-	runs     [][]*entry
-	intact   map[*entry]bool // whether the entry's file is intact; absent if not yet checked
-	problems []string
+	Runs     [][]*Entry
+	intact   map[*Entry]bool // whether the entry's file is intact; absent if not yet checked
+	Problems []string        // describes the entries that are known to be missing or corrupt
 	// unreadable lists, in ascending order, the numbers of the entries whose entry.json is corrupt or could not be
 	// read.
 	unreadable []int
-	// tailErr is the error, if any, that prevented adding the saved in-progress segment to runs.
+	// tailErr is the error, if any, that prevented adding the saved in-progress segment to Runs.
 	tailErr error
 	// skipInaccessible is set during a restore, which skips inaccessible files because it may not need them. Their
-	// errors are collected in skipped.
+	// errors are collected in Skipped.
 	skipInaccessible bool
-	skipped          []error
+	Skipped          []error
 	targetErrors     int // number of files skipped for errors that may affect the whole target
 }
 
-func (t *Target) loadCatalog(ctx context.Context, journal string) (*catalog, error) {
+// Catalog loads the metadata of a journal's backup for a restore. It skips the files that cannot be accessed, because the
+// restore may not need them. The Target must stay open while the catalog is in use.
+func (t *Target) Catalog(ctx context.Context, journal string) (*Catalog, error) {
+	return t.loadCatalogUntil(ctx, journal, true, nil)
+}
+
+func (t *Target) loadCatalog(ctx context.Context, journal string) (*Catalog, error) {
 	return t.loadCatalogUntil(ctx, journal, false, nil)
 }
 
 // loadCatalogUntil loads a journal's entries up to and including the first for which isLast returns true, or all
 // entries if isLast is nil. If skipInaccessible is set, files that cannot be accessed are skipped.
 func (t *Target) loadCatalogUntil(
-	ctx context.Context, journal string, skipInaccessible bool, isLast func(*entry) bool,
-) (*catalog, error) {
-	return retryIfPruned(func() (*catalog, error) {
+	ctx context.Context, journal string, skipInaccessible bool, isLast func(*Entry) bool,
+) (*Catalog, error) {
+	return retryIfPruned(func() (*Catalog, error) {
 		chain, err := t.openChain(journal)
 		if err != nil {
 			return nil, err
 		}
-		c := &catalog{chain: chain, intact: make(map[*entry]bool), skipInaccessible: skipInaccessible}
+		c := &Catalog{chain: chain, intact: make(map[*Entry]bool), skipInaccessible: skipInaccessible}
 		return c, c.load(ctx, isLast)
 	})
 }
@@ -60,9 +66,9 @@ const maxTargetErrors = 20
 
 // tolerateReadError reports whether the command can continue without the file whose read failed with err. If so, it
 // records the error.
-func (c *catalog) tolerateReadError(err error) bool {
+func (c *Catalog) tolerateReadError(err error) bool {
 	if filestore.IsDamage(err) {
-		c.problems = append(c.problems, err.Error())
+		c.Problems = append(c.Problems, err.Error())
 		return true
 	}
 	if !c.skipInaccessible || errors.Is(err, errPruned) {
@@ -74,24 +80,24 @@ func (c *catalog) tolerateReadError(err error) bool {
 			return false
 		}
 	}
-	if len(c.skipped) == 0 || c.skipped[0].Error() != err.Error() { // avoid a duplicate: checkStart also reads the first entry
-		c.skipped = append(c.skipped, err)
+	if len(c.Skipped) == 0 || c.Skipped[0].Error() != err.Error() { // avoid a duplicate: checkStart also reads the first entry
+		c.Skipped = append(c.Skipped, err)
 	}
 	return true
 }
 
-func (c *catalog) load(ctx context.Context, isLast func(*entry) bool) error {
+func (c *Catalog) load(ctx context.Context, isLast func(*Entry) bool) error {
 	if err := c.checkStart(); err != nil && !c.tolerateReadError(err) {
 		return err
 	}
-	prev := new(entry)
+	prev := new(Entry)
 	next := c.start.number
 	for _, number := range c.numbers {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
 		if number != next {
-			c.problems = append(c.problems, fmt.Sprintf("the backup's entries %d-%d are missing", next, number-1))
+			c.Problems = append(c.Problems, fmt.Sprintf("the backup's entries %d-%d are missing", next, number-1))
 		}
 		next = number + 1
 		e, err := c.readEntry(number)
@@ -103,12 +109,12 @@ func (c *catalog) load(ctx context.Context, isLast func(*entry) bool) error {
 			continue
 		}
 		if e.PreviousHash != prev.hash && prev.Number == number-1 {
-			c.problems = append(c.problems, brokenLinkError(e).Error())
+			c.Problems = append(c.Problems, brokenLinkError(e).Error())
 		}
-		if e.PreviousHash != prev.hash || e.ContiguousFrom != prev.ContiguousFrom || len(c.runs) == 0 {
-			c.runs = append(c.runs, nil)
+		if e.PreviousHash != prev.hash || e.ContiguousFrom != prev.ContiguousFrom || len(c.Runs) == 0 {
+			c.Runs = append(c.Runs, nil)
 		}
-		c.runs[len(c.runs)-1] = append(c.runs[len(c.runs)-1], e)
+		c.Runs[len(c.Runs)-1] = append(c.Runs[len(c.Runs)-1], e)
 		prev = e
 		if isLast != nil && isLast(e) {
 			return nil
@@ -118,19 +124,19 @@ func (c *catalog) load(ctx context.Context, isLast func(*entry) bool) error {
 }
 
 // addTail appends the saved in-progress segment, if there is one, to the last run.
-func (c *catalog) addTail() error {
-	for _, e := range slices.Backward(slices.Concat(c.runs...)) {
+func (c *Catalog) addTail() error {
+	for _, e := range slices.Backward(slices.Concat(c.Runs...)) {
 		if !e.canPrecedeTail() {
 			continue
 		}
 		tail, err := c.tailAfter(e)
 		if tail != nil {
-			c.runs[len(c.runs)-1] = append(c.runs[len(c.runs)-1], tail)
+			c.Runs[len(c.Runs)-1] = append(c.Runs[len(c.Runs)-1], tail)
 		}
 		if err == nil {
 			return nil
 		}
-		mayFollowSkippedEntry := errors.Is(err, errOrphanedTail) && len(c.skipped) > 0
+		mayFollowSkippedEntry := errors.Is(err, errOrphanedTail) && len(c.Skipped) > 0
 		if !mayFollowSkippedEntry && !c.tolerateReadError(err) {
 			return err
 		}
@@ -140,9 +146,9 @@ func (c *catalog) addTail() error {
 	return nil
 }
 
-// verifyEntries verifies the content of the given entries and reports whether all are intact. Results are cached, so no
+// VerifyEntries verifies the content of the given entries and reports whether all are intact. Results are cached, so no
 // entry is read twice.
-func (c *catalog) verifyEntries(ctx context.Context, entries []*entry, progress func(done, total int)) (bool, error) {
+func (c *Catalog) VerifyEntries(ctx context.Context, entries []*Entry, progress func(done, total int)) (bool, error) {
 	defer progress(len(entries), len(entries))
 	all := true
 	for i, e := range entries {
@@ -170,28 +176,28 @@ type Span struct {
 	Began  time.Time `json:"firstImageSaved"`
 	Latest time.Time `json:"latestOperation,omitzero"`
 
-	images, segments []*entry
+	images, segments []*Entry
 }
 
-// spans returns the restorable ranges of txids. It ignores entries that are known to be corrupt or inaccessible, and
+// Spans returns the restorable ranges of txids. It ignores entries that are known to be corrupt or inaccessible, and
 // entries that end before the image to which the backup was last pruned.
-func (c *catalog) spans() []Span {
+func (c *Catalog) Spans() []Span {
 	spans := []Span{}
-	for _, run := range c.runs {
-		var images, segments []*entry
+	for _, run := range c.Runs {
+		var images, segments []*Entry
 		for _, e := range run {
 			intact, checked := c.intact[e]
 			if (checked && !intact) || e.Last < c.start.imageTxID {
 				continue
 			}
-			if e.isImage() {
+			if e.IsImage() {
 				images = append(images, e)
 			} else {
 				segments = append(segments, e)
 			}
 		}
 		// An older image may have been saved after a newer one.
-		slices.SortStableFunc(images, func(a, b *entry) int { return cmp.Compare(a.Last, b.Last) })
+		slices.SortStableFunc(images, func(a, b *Entry) int { return cmp.Compare(a.Last, b.Last) })
 		for len(images) > 0 {
 			s := Span{First: images[0].Last, Last: images[0].Last, Began: images[0].Saved}
 			for ; len(segments) > 0 && segments[0].First <= s.Last+1; segments = segments[1:] {
@@ -212,14 +218,54 @@ func (c *catalog) spans() []Span {
 	return spans
 }
 
-// lastTxID returns the highest txid in the catalog.
-func (c *catalog) lastTxID() (txid storage.TxID) {
-	for _, run := range c.runs {
+// LastTxID returns the highest txid in the catalog.
+func (c *Catalog) LastTxID() (txid storage.TxID) {
+	for _, run := range c.Runs {
 		for _, e := range run {
 			txid = max(txid, e.Last)
 		}
 	}
 	return txid
+}
+
+// MayHaveLaterEdits reports whether transactions after LastTxID may have been saved, that is, whether an entry after the
+// last segment is missing or unreadable, or the tail is unreadable or does not follow that segment.
+func (c *Catalog) MayHaveLaterEdits() bool {
+	next := c.start.number
+	missingAfterLastSegment := false
+	for _, e := range slices.Concat(c.Runs...) {
+		if e.IsTail() {
+			continue
+		}
+		if !e.IsImage() {
+			missingAfterLastSegment = false
+		} else if e.Number > next {
+			missingAfterLastSegment = true
+		}
+		next = e.Number + 1
+	}
+	unreadableAtEnd := len(c.unreadable) > 0 && c.unreadable[len(c.unreadable)-1] >= next
+	return missingAfterLastSegment || c.tailErr != nil || unreadableAtEnd
+}
+
+// EntriesToRestore returns the newest image from which txid can be restored, followed by the segments up to txid. It
+// returns nil if there is no such image.
+func (c *Catalog) EntriesToRestore(txid storage.TxID) []*Entry {
+	for _, s := range c.Spans() {
+		for _, image := range slices.Backward(s.images) {
+			if image.Last <= txid && txid <= s.Last {
+				unneeded := func(e *Entry) bool { return max(e.First, image.Last+1) > min(e.Last, txid) }
+				return append([]*Entry{image}, slices.DeleteFunc(s.segments, unneeded)...)
+			}
+		}
+	}
+	return nil
+}
+
+// Unpack writes the uncompressed content of e to w. The hash is checked at the end, so the output is valid only if
+// Unpack returns nil.
+func (c *Catalog) Unpack(ctx context.Context, e *Entry, w io.Writer) error {
+	return c.unpack(ctx, e, w)
 }
 
 // Contents describes what can be restored from a journal's backup.
@@ -238,8 +284,8 @@ func (t *Target) Verify(ctx context.Context, journal string, progress func(done,
 		if err != nil {
 			return Contents{}, err
 		}
-		for _, run := range c.runs {
-			if _, err := c.verifyEntries(ctx, run, progress); err != nil {
+		for _, run := range c.Runs {
+			if _, err := c.VerifyEntries(ctx, run, progress); err != nil {
 				return Contents{}, err
 			}
 		}
@@ -247,10 +293,10 @@ func (t *Target) Verify(ctx context.Context, journal string, progress func(done,
 	})
 }
 
-func (c *catalog) contents(journal string) Contents {
-	result := Contents{Journal: journal, Entries: len(c.numbers), Spans: c.spans(), Problems: c.problems}
-	for _, e := range slices.Concat(c.runs...) {
-		if !e.isTail() {
+func (c *Catalog) contents(journal string) Contents {
+	result := Contents{Journal: journal, Entries: len(c.numbers), Spans: c.Spans(), Problems: c.Problems}
+	for _, e := range slices.Concat(c.Runs...) {
+		if !e.IsTail() {
 			result.Hash = e.hash
 		}
 	}
@@ -262,7 +308,7 @@ func (c *catalog) contents(journal string) Contents {
 	for _, s := range result.Spans {
 		ranges = append(ranges, s.Range)
 	}
-	for _, gap := range (storage.Range{First: ranges[0].First, Last: c.lastTxID()}).Without(ranges) {
+	for _, gap := range (storage.Range{First: ranges[0].First, Last: c.LastTxID()}).Without(ranges) {
 		result.Problems = append(result.Problems, fmt.Sprintf("gap: txids %v cannot be restored", gap))
 	}
 	return result

@@ -53,7 +53,7 @@ func (c *chain) scanDir() error {
 	c.partials = make(map[string]int)
 	c.setAside = 0
 	for _, name := range names {
-		base, _, isPartial := strings.Cut(name, partialMarker)
+		base, _, isPartial := strings.Cut(name, filestore.PartialMarker)
 		base, _, isSetAside := strings.Cut(base, setAsideMarker)
 		n, _ := strconv.Atoi(base)
 		switch {
@@ -77,8 +77,8 @@ func (c *chain) scanDir() error {
 
 func (c *chain) entryDir(number int) string { return fmt.Sprintf("%s/%010d", c.dir, number) }
 
-func (c *chain) readEntry(number int) (*entry, error) {
-	e := new(entry)
+func (c *chain) readEntry(number int) (*Entry, error) {
+	e := new(Entry)
 	err := c.store.Read(path.Join(c.entryDir(number), entryFile), e.decode)
 	if err == nil && e.Number != number {
 		err = fmt.Errorf("the file is misplaced: it describes backup entry %d", e.Number)
@@ -90,7 +90,7 @@ func (c *chain) readEntry(number int) (*entry, error) {
 }
 
 // readHead returns the last entry, or nil if the chain is empty.
-func (c *chain) readHead() (*entry, error) {
+func (c *chain) readHead() (*Entry, error) {
 	if len(c.numbers) == 0 {
 		if c.start.number > 1 {
 			return nil, fmt.Errorf("the backup's entries from %d on are missing", c.start.number)
@@ -107,10 +107,10 @@ func (c *chain) readHead() (*entry, error) {
 
 // walkBack calls visit for e and its predecessors, newest first. It stops at the start of e's contiguous range, at the
 // start of the chain, or when visit returns false.
-func (c *chain) walkBack(e *entry, visit func(*entry) bool) error {
+func (c *chain) walkBack(e *Entry, visit func(*Entry) bool) error {
 	for e != nil && visit(e) && e.Number > c.start.number {
 		prev, err := c.readEntry(e.Number - 1)
-		firstSegmentOfRange := !e.isImage() && e.First == e.ContiguousFrom
+		firstSegmentOfRange := !e.IsImage() && e.First == e.ContiguousFrom
 		prevInOtherRange := err == nil && prev.ContiguousFrom != e.ContiguousFrom
 		switch {
 		case firstSegmentOfRange && (filestore.IsDamage(err) || prevInOtherRange):
@@ -127,25 +127,25 @@ func (c *chain) walkBack(e *entry, visit func(*entry) bool) error {
 	return nil
 }
 
-func brokenLinkError(e *entry) error {
+func brokenLinkError(e *Entry) error {
 	return filestore.Refusef("entry %d does not follow entry %d: the hash chain is broken", e.Number, e.Number-1)
 }
 
 // append saves the content that fill writes as the entry after head, or as the first entry if head is nil. It sets the
 // format, number, save time, sizes and hashes of e.
-func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer) error) error {
+func (c *chain) append(ctx context.Context, head, e *Entry, fill func(io.Writer) error) error {
 	e.Format = entryFormat
 	e.Number = 1
 	e.Saved = time.Now().UTC()
-	create := createDirWithParents
+	create := filestore.CreateDirWithParents
 	if head != nil {
 		e.Number = head.Number + 1
 		e.PreviousHash = head.hash
-		create = createDirAtomically
+		create = filestore.CreateDirAtomically
 	}
 	err := create(c.store, c.entryDir(e.Number), func(tmp string) error {
 		compress := func(w io.Writer) error { return c.pack(ctx, e, w, fill) }
-		if err := c.store.Write(path.Join(tmp, e.fileName()+".zst"), compress); err != nil {
+		if err := c.store.Write(path.Join(tmp, e.FileName()+".zst"), compress); err != nil {
 			return err
 		}
 		return c.writeEntry(ctx, tmp, e)
@@ -154,7 +154,7 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 		if other, _ := c.readEntry(e.Number); other != nil && other.hash != e.hash {
 			return filestore.Refusef("another backup has just written entry %d of %s: run only one backup per target", e.Number, c.dir)
 		}
-		return fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err)
+		return fmt.Errorf("cannot save %s in the backup: %w", e.FileName(), err)
 	}
 	c.heads.remember(c.dir, e)
 	for name, number := range c.partials {
@@ -169,18 +169,18 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 // writeEntry writes entry.json to dir, which already contains the data file of e. For the first entry of a chain it
 // reads both files back, so that no backup is started on a write-only target. Later entries need no such check, because
 // every later backup begins by reading entries.
-func (c *chain) writeEntry(ctx context.Context, dir string, e *entry) error {
+func (c *chain) writeEntry(ctx context.Context, dir string, e *Entry) error {
 	text, err := e.seal()
 	if err != nil {
 		return err
 	}
-	if err := writeText(c.store, dir, entryFile, text); err != nil {
+	if err := filestore.WriteText(c.store, dir, entryFile, text); err != nil {
 		return err
 	}
 	if e.Number != 1 {
 		return nil
 	}
-	entryErr := c.store.Read(path.Join(dir, entryFile), new(entry).decode)
+	entryErr := c.store.Read(path.Join(dir, entryFile), new(Entry).decode)
 	dataErr := c.unpackFrom(ctx, dir, e, io.Discard)
 	if err := cmp.Or(entryErr, dataErr); err != nil {
 		return fmt.Errorf("the file was written, but cannot be read back: %w", err)
@@ -189,7 +189,7 @@ func (c *chain) writeEntry(ctx context.Context, dir string, e *entry) error {
 }
 
 // pack compresses the output of fill, writes it to w, and records its sizes and hash in e.
-func (c *chain) pack(ctx context.Context, e *entry, w io.Writer, fill func(io.Writer) error) (err error) {
+func (c *chain) pack(ctx context.Context, e *Entry, w io.Writer, fill func(io.Writer) error) (err error) {
 	if c.encoder == nil {
 		if c.encoder, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1)); err != nil {
 			return err
@@ -219,18 +219,18 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 
 // unpack writes the uncompressed content of e to w. The hash is checked at the end, so the output is valid only if
 // unpack returns nil.
-func (c *chain) unpack(ctx context.Context, e *entry, w io.Writer) error {
-	if e.isTail() {
+func (c *chain) unpack(ctx context.Context, e *Entry, w io.Writer) error {
+	if e.IsTail() {
 		return c.unpackTail(ctx, e, w)
 	}
 	if err := c.unpackFrom(ctx, c.entryDir(e.Number), e, w); err != nil {
-		return c.entryError(e.Number, e.fileName(), err)
+		return c.entryError(e.Number, e.FileName(), err)
 	}
 	return nil
 }
 
-func (c *chain) unpackFrom(ctx context.Context, dir string, e *entry, w io.Writer) error {
-	return c.store.Read(path.Join(dir, e.fileName()+".zst"), func(r io.Reader) error {
+func (c *chain) unpackFrom(ctx context.Context, dir string, e *Entry, w io.Writer) error {
+	return c.store.Read(path.Join(dir, e.FileName()+".zst"), func(r io.Reader) error {
 		decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
 		if err != nil {
 			return err

@@ -15,11 +15,11 @@ import (
 )
 
 func TestAppendRace(t *testing.T) {
-	target := &Target{store: localStore{vfs.OS()}, root: t.TempDir()}
+	target := &Target{store: filestore.Local{FS: vfs.OS()}, root: t.TempDir()}
 	a, err := target.openChain("ns1")
 	nodetest.Must(t, err)
-	b, winner := *a, &entry{Range: txids(1, 2)}
-	err = a.append(t.Context(), nil, &entry{Range: txids(1, 3)}, func(io.Writer) error {
+	b, winner := *a, &Entry{Range: txids(1, 2)}
+	err = a.append(t.Context(), nil, &Entry{Range: txids(1, 3)}, func(io.Writer) error {
 		return b.append(t.Context(), nil, winner, func(io.Writer) error { return nil })
 	})
 	if names, _ := a.store.List(a.dir); !filestore.Refused(err) || len(names) != 1 || verify(t, target).Hash != winner.hash {
@@ -68,7 +68,7 @@ func mustOpenChain(t *testing.T, target *Target) *chain {
 	return c
 }
 
-func mustReadHead(t *testing.T, c *chain) *entry {
+func mustReadHead(t *testing.T, c *chain) *Entry {
 	t.Helper()
 	e, err := c.readHead()
 	nodetest.Must(t, err)
@@ -92,10 +92,10 @@ func TestAppendedEntry(t *testing.T) {
 	for number := 1; number <= 3; number++ {
 		nodetest.Must(t, target.store.Mkdir(fmt.Sprintf("/saved/ns1/%010d.partial-x", number)))
 	}
-	c, e := mustOpenChain(t, target), &entry{Range: txids(4, 6)}
+	c, e := mustOpenChain(t, target), &Entry{Range: txids(4, 6)}
 	const size = 300_000 // several zstd blocks
 	nodetest.Must(t, c.append(t.Context(), mustReadHead(t, c), e, fillFrom(io.LimitReader(strings.NewReader(strings.Repeat("x", size)), size))))
-	if packed, err := c.store.Size(c.entryDir(2) + "/" + e.fileName() + ".zst"); err != nil || e.CompressedSize != packed || e.Size != size {
+	if packed, err := c.store.Size(c.entryDir(2) + "/" + e.FileName() + ".zst"); err != nil || e.CompressedSize != packed || e.Size != size {
 		t.Errorf("%+v for a file of %d bytes, %v", e, packed, err)
 	}
 	if names, _ := c.store.List(c.dir); fmt.Sprint(names) != "[0000000001 0000000002 0000000003.partial-x]" {
@@ -107,10 +107,10 @@ func TestAppendedEntry(t *testing.T) {
 // back.
 func TestOnlyFirstEntryIsReadBack(t *testing.T) {
 	c := mustOpenChain(t, failingTarget(memfs.New(), "readat"))
-	if err := c.append(t.Context(), nil, new(entry), fillFrom(strings.NewReader("x"))); !errors.Is(err, syscall.EIO) {
+	if err := c.append(t.Context(), nil, new(Entry), fillFrom(strings.NewReader("x"))); !errors.Is(err, syscall.EIO) {
 		t.Errorf("the first entry: %v", err)
 	}
-	nodetest.Must(t, c.append(t.Context(), &entry{Number: 1}, new(entry), fillFrom(strings.NewReader("x"))))
+	nodetest.Must(t, c.append(t.Context(), &Entry{Number: 1}, new(Entry), fillFrom(strings.NewReader("x"))))
 }
 
 // TestUnrelatedDirectoriesAreIgnored: a directory whose name a backup would not generate is ignored and never pruned.
@@ -144,13 +144,13 @@ func TestWalkBack(t *testing.T) {
 		c := mustOpenChain(t, appendEntries(t, memTarget(memfs.New()), "1-3@0 7-9@0 10-12@0"))
 		nodetest.Must(t, c.store.RemoveAll(c.entryDir(lost)))
 		var visited []int
-		err := c.walkBack(mustReadHead(t, c), func(e *entry) bool { visited = append(visited, e.Number); return true })
+		err := c.walkBack(mustReadHead(t, c), func(e *Entry) bool { visited = append(visited, e.Number); return true })
 		if got := fmt.Sprint(visited, err); !strings.HasPrefix(got, want) {
 			t.Errorf("without entry %d: %s, want %s", lost, got, want)
 		}
 	}
 	c := mustOpenChain(t, appendEntries(t, memTarget(memfs.New()), "1-3@0"))
-	err := c.walkBack(&entry{Number: 2, ContiguousFrom: 1, Range: txids(4, 6)}, func(*entry) bool { return true })
+	err := c.walkBack(&Entry{Number: 2, ContiguousFrom: 1, Range: txids(4, 6)}, func(*Entry) bool { return true })
 	if !filestore.Refused(err) || !strings.Contains(err.Error(), "entry 2 does not follow entry 1") {
 		t.Errorf("another hash: %v", err)
 	}

@@ -1,5 +1,5 @@
-// Package backup saves a journal's segments and its NameNodes' fsimages, and restores a NameNode's storage directory
-// from them.
+// Package backup saves a journal's segments and its NameNodes' fsimages. Package restore reads them through a
+// [Catalog].
 //
 // A backup is stored in a target, which is a local or HDFS directory. For each journal the target contains a chain of
 // numbered entries. Each entry stores one segment or fsimage, and the hash of the previous entry. The committed prefix
@@ -37,26 +37,24 @@
 //	repair.go       loading, checking and repairing the newest entries
 //	readback.go     reading back the files that a restore of the latest transaction needs
 //	rewind.go       setting entries aside, to save them again
+//	namedir.go      reading older fsimages from local NameNode directories
+//	metrics.go      the metrics file for Prometheus
+//
+// Querying the cluster:
+//
+//	live.go         Source and LiveCluster
 //	history.go      detecting a cluster that has diverged from the backup
 //	poll.go         polling the NameNodes and JournalNodes, and finding the last acknowledged txid
 //	nodes.go        finding and downloading segments on the JournalNodes
 //	namenode.go     querying a NameNode over HTTP
 //	version.go      discovering the fields of a NameNode's VERSION file
-//	namedir.go      reading older fsimages from local NameNode directories
-//	metrics.go      the metrics file for Prometheus
 //
-// Reading and restoring a backup:
+// Reading a backup:
 //
-//	catalog.go      the index of a chain, and Target.Verify
+//	catalog.go      Catalog, the index of a chain, and Target.Verify
 //	list.go         Target.List
 //	segments.go     access to saved segments for other commands
 //	operations.go   iterating over the operations in a segment
-//	point.go        resolving a restore point to a txid
-//	boundary.go     the operations on either side of that txid
-//	restore.go      planning a restore and writing the directory
-//	livejournal.go  deciding whether a restore keeps the live journal
-//	steps.go        the commands that the operator runs after a restore
-//	script.go       the script that runs them, from functions.sh, script.sh and rehearse.sh
 //
 // Targets and errors:
 //
@@ -64,8 +62,8 @@
 //	place.go        opening a target by name
 //	hdfs.go         opening a target in HDFS
 //	newtarget.go    rejecting unsuitable locations for a new backup
-//	local.go        the store for a local directory
 //	owner.go        preserving the owner of a local target
 //
-// The package filestore has the interface of a target's file system, and hdfsstore implements it for HDFS.
+// The package filestore has the interface of a target's file system and implements it for a local directory, and
+// hdfsstore implements it for HDFS. The fake cluster of the tests is in internal/testing/backuptest.
 package backup

@@ -40,8 +40,8 @@ type Origin struct {
 	AutomaticFailover bool     `json:"automaticFailover"`
 }
 
-// An entry holds the metadata of one saved segment or fsimage. For an image, First and Last are both the image's txid.
-type entry struct {
+// An Entry holds the metadata of one saved segment or fsimage. For an image, First and Last are both the image's txid.
+type Entry struct {
 	Format int       `json:"format"`
 	Number int       `json:"number"`
 	Saved  time.Time `json:"saved"`
@@ -68,22 +68,23 @@ type sealedEntry struct {
 	Hash  string          `json:"hash"`
 }
 
-func (e *entry) isImage() bool { return e.Origin != nil }
+// IsImage reports whether e is an fsimage rather than a segment.
+func (e *Entry) IsImage() bool { return e.Origin != nil }
 
 // canPrecedeTail reports whether the saved in-progress segment may link to e as its predecessor. That is true of any
 // segment, and of the image that starts a backup of a journal without finalized segments.
-func (e *entry) canPrecedeTail() bool { return !e.isImage() || e.Number == 1 }
+func (e *Entry) canPrecedeTail() bool { return !e.IsImage() || e.Number == 1 }
 
-// fileName returns the name of the segment or image in a NameNode's storage directory.
-func (e *entry) fileName() string {
-	if e.isImage() {
+// FileName returns the name of the segment or image in a NameNode's storage directory.
+func (e *Entry) FileName() string {
+	if e.IsImage() {
 		return fmt.Sprintf("fsimage_%019d", e.Last)
 	}
 	return e.Segment().Name
 }
 
 // seal computes e.hash and returns the content of entry.json.
-func (e *entry) seal() (string, error) {
+func (e *Entry) seal() (string, error) {
 	text, err := json.Marshal(e)
 	if err != nil {
 		return "", err
@@ -93,7 +94,7 @@ func (e *entry) seal() (string, error) {
 	return string(text) + "\n", err
 }
 
-func (e *entry) decode(r io.Reader) error {
+func (e *Entry) decode(r io.Reader) error {
 	var sealed sealedEntry
 	if err := json.NewDecoder(io.LimitReader(r, 1<<20)).Decode(&sealed); err != nil {
 		return err

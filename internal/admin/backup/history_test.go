@@ -37,15 +37,15 @@ func TestSameHistory(t *testing.T) {
 func TestUnlistedSegmentIsNotDivergence(t *testing.T) {
 	w := newFixture(t).setCluster(0, ".1 .2")
 	w.wantSave("ok")
-	w.setCluster(0, ".1").nodes[2].down = true
+	w.setCluster(0, ".1").Nodes[2].Down = true
 	from := w.source()
 	from.Poll = func() (admin.Quorum, error) {
-		q, err := w.poll()
+		q, err := w.Poll()
 		q.Nodes[1].Health = &health.Journal{DamagedSegments: []health.DamagedSegment{{Name: txids(3, 4).Segment().Name}}}
 		return q, err
 	}
-	w.mu.Unlock()
-	defer w.mu.Lock()
+	w.Unlock()
+	defer w.Lock()
 	if saved, err := w.Save(w.Context(), from, noProgress); err != nil || len(saved.Problems) == 0 {
 		t.Errorf("problems %q, error %v", saved.Problems, err)
 	}

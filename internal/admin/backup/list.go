@@ -32,7 +32,7 @@ type Image struct {
 // List reports what can be restored from a journal's backup. Unlike Verify, it checks only that the image and segment
 // files exist, and does not read them.
 func (t *Target) List(ctx context.Context, journal string) (Listing, error) {
-	c, err := retryIfPruned(func() (*catalog, error) {
+	c, err := retryIfPruned(func() (*Catalog, error) {
 		c, err := t.loadCatalog(ctx, journal)
 		if err != nil {
 			return nil, err
@@ -43,7 +43,7 @@ func (t *Target) List(ctx context.Context, journal string) (Listing, error) {
 		return Listing{}, err
 	}
 	l := Listing{Contents: c.contents(journal), Images: []Image{}}
-	for _, run := range c.runs {
+	for _, run := range c.Runs {
 		l.Saved = run[len(run)-1].Saved
 	}
 	for _, s := range l.Spans {
@@ -66,21 +66,21 @@ func (t *Target) List(ctx context.Context, journal string) (Listing, error) {
 
 // markMissingFiles marks the entries whose data file is missing as damaged. It skips the tail, which a concurrent
 // backup may be replacing.
-func (c *catalog) markMissingFiles(ctx context.Context) error {
-	for _, e := range slices.Concat(c.runs...) {
+func (c *Catalog) markMissingFiles(ctx context.Context) error {
+	for _, e := range slices.Concat(c.Runs...) {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		if e.isTail() {
+		if e.IsTail() {
 			continue
 		}
-		if _, err := c.store.Size(path.Join(c.entryDir(e.Number), e.fileName()+".zst")); err != nil {
-			err = c.entryError(e.Number, e.fileName(), err)
+		if _, err := c.store.Size(path.Join(c.entryDir(e.Number), e.FileName()+".zst")); err != nil {
+			err = c.entryError(e.Number, e.FileName(), err)
 			if !filestore.IsDamage(err) {
 				return err
 			}
 			c.intact[e] = false
-			c.problems = append(c.problems, err.Error())
+			c.Problems = append(c.Problems, err.Error())
 		}
 	}
 	return nil

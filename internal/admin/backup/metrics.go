@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"gojn/internal/admin/backup/filestore"
 )
 
 const (
@@ -76,7 +78,7 @@ func (m *MetricsFile) Set(saved Saved) error {
 	for _, series := range slices.Sorted(maps.Keys(m.values)) {
 		text += series + " " + m.values[series] + "\n"
 	}
-	f, err := os.CreateTemp(filepath.Dir(m.name), filepath.Base(m.name)+partialMarker)
+	f, err := os.CreateTemp(filepath.Dir(m.name), filepath.Base(m.name)+filestore.PartialMarker)
 	if err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func (s *saver) findNameDirs() (dirs []*nameDir) {
 	names := s.NameDirs
 	if len(names) == 0 {
 		site := &admin.Site{Conf: s.Cluster.Conf}
-		for _, n := range s.nameNodes {
+		for _, n := range s.live.nameNodes {
 			names = append(names, n.Dirs...)
 			for name := range strings.SplitSeq(site.Get("dfs.namenode.name.dir", n.Nameservice, n.ID), ",") {
 				names = append(names, strings.TrimPrefix(strings.TrimSpace(name), "file:"))
@@ -87,10 +87,10 @@ func (s *saver) readNameDir(name string) (*nameDir, error) {
 	}
 	expected := []struct{ key, value string }{
 		{"storageType", "NAME_NODE"},
-		{"namespaceID", fmt.Sprint(s.identity.ID)},
-		{"clusterID", s.identity.ClusterID},
-		{"blockpoolID", s.identity.BlockPoolID},
-		{"cTime", fmt.Sprint(s.identity.CTime)},
+		{"namespaceID", fmt.Sprint(s.live.identity.ID)},
+		{"clusterID", s.live.identity.ClusterID},
+		{"blockpoolID", s.live.identity.BlockPoolID},
+		{"cTime", fmt.Sprint(s.live.identity.CTime)},
 	}
 	for _, want := range expected {
 		if got := version[want.key]; got != want.value {
@@ -166,14 +166,14 @@ func (d *nameDir) withSegment(r storage.Range, use func(content *io.SectionReade
 // matches the JournalNodes' copies. VERSION is no evidence, because restoring a cluster does not change it.
 func (s *saver) sharedHistoryEnd(ctx context.Context, d *nameDir) storage.TxID {
 	for _, txid := range slices.Backward(d.images) {
-		image := &entry{First: txid, Last: txid}
+		image := &Entry{First: txid, Last: txid}
 		image.MD5, _ = d.digest(txid)
-		if image.MD5 != "" && s.anyNameNodeHasImage(ctx, image) {
+		if image.MD5 != "" && s.live.anyNameNodeHasImage(ctx, image) {
 			return txid
 		}
 	}
 	for _, r := range slices.Backward(d.segments) {
-		e := &entry{Range: r, Number: -1} // any nonzero number makes isTail false
+		e := &Entry{Range: r, Number: -1} // any nonzero number makes IsTail false
 		err := d.withSegment(r, func(content *io.SectionReader, _ int32) (err error) {
 			e.Latest, err = latestTime(content)
 			if err != nil || e.Latest.IsZero() {
@@ -182,12 +182,12 @@ func (s *saver) sharedHistoryEnd(ctx context.Context, d *nameDir) storage.TxID {
 			sum := newHashingWriter(ctx)
 			_, err = io.Copy(sum, content)
 			e.SHA256 = sum.hex()
-			return cmp.Or(err, s.compareSegment(ctx, e))
+			return cmp.Or(err, s.live.CompareSegment(ctx, e))
 		})
 		if err == nil && !e.Latest.IsZero() {
 			return r.Last
 		}
-		if errors.Is(err, errNoCopy) && r.Last < s.quorum.First() {
+		if errors.Is(err, ErrNoCopy) && r.Last < s.live.Quorum.First() {
 			break
 		}
 	}
@@ -210,7 +210,7 @@ func (s *saver) planOlderImages(ctx context.Context, dirs []*nameDir, segments [
 		for _, txid := range d.images {
 			if txid <= proven {
 				fetch := func(_ context.Context, w io.Writer) error { return d.copyImage(txid, w) }
-				images[txid] = append(images[txid], imageSource{txid, d.layout, s.nameNodes[0].Origin, fetch})
+				images[txid] = append(images[txid], imageSource{txid, d.layout, s.live.nameNodes[0].Origin, fetch})
 			}
 		}
 		for _, r := range d.segments {
@@ -245,7 +245,7 @@ func (s *saver) planOlderImages(ctx context.Context, dirs []*nameDir, segments [
 		}
 		earlier = append(earlier, more...)
 		first = at
-		if txid < s.nameNodes[0].imageTxID {
+		if txid < s.live.nameNodes[0].imageTxID {
 			s.olderImages = slices.Insert(s.olderImages, 0, images[txid])
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 )
@@ -26,14 +27,14 @@ func TestFirstSaveCopiesOlderImages(t *testing.T) {
 		"named": {func(*fixture, string) {}, "ok", "[0-12]"},
 		"configured": {func(w *fixture, dir string) {
 			w.nameDirs = nil
-			nn := func(key string) string { text, _, _ := w.cluster.Conf.Trimmed(key); return text }
-			w.cluster = openCluster(w.T, "dfs.namenode.rpc-address", nn("dfs.namenode.rpc-address"),
+			nn := func(key string) string { text, _, _ := w.Admin.Conf.Trimmed(key); return text }
+			w.Admin = backuptest.OpenAdmin(w.T, "dfs.namenode.rpc-address", nn("dfs.namenode.rpc-address"),
 				"dfs.namenode.http-address", nn("dfs.namenode.http-address.ns1.a"), "dfs.namenode.name.dir", "/none, file://"+filepath.Dir(dir))
-			w.cluster.Settings.Security.Kerberos = true
+			w.Admin.Settings.Security.Kerberos = true
 		}, "ok", "[0-12]"},
 		"not listed": {func(w *fixture, _ string) {
-			for i := range w.nodes {
-				w.nodes[i].unlisted = true
+			for i := range w.Nodes {
+				w.Nodes[i].Unlisted = true
 			}
 		}, "ok", "[0-12]"},
 		"missing":        {func(w *fixture, dir string) { w.nameDirs[0] += "/none" }, "older fsimages are not backed up", "[9-12]"},
@@ -43,14 +44,14 @@ func TestFirstSaveCopiesOlderImages(t *testing.T) {
 		"a damaged segment": {func(_ *fixture, dir string) { write(dir+second, "x") }, "the fsimage at txid 3 is skipped", "[9-12]"},
 		"a segment without its last batch": {func(_ *fixture, dir string) {
 			remove(dir + second)
-			write(dir+"/"+txids(4, 5).Segment().Name, string(encodeSegment(4, ".2")))
+			write(dir+"/"+txids(4, 5).Segment().Name, string(backuptest.EncodeSegment(4, ".2")))
 		}, "the fsimage at txid 3 is skipped", "[9-12]"},
 		"proved by a segment": {func(_ *fixture, dir string) { remove(image(dir, 9)) }, "ok", "[0-12]"},
 		"another history": {func(_ *fixture, dir string) {
 			remove(image(dir, 9))
 			write(image(dir, 6), "other")
 			write(image(dir, 6)+".md5", fmt.Sprintf("%x *fsimage\n", md5.Sum([]byte("other"))))
-			write(dir+"/"+txids(7, 9).Segment().Name, string(encodeSegment(7, ".8.")))
+			write(dir+"/"+txids(7, 9).Segment().Name, string(backuptest.EncodeSegment(7, ".8.")))
 		}, "older fsimages are not backed up", "[9-12]"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,7 +66,7 @@ func TestFirstSaveCopiesOlderImages(t *testing.T) {
 					write(image(dir, txid)+".md5", fmt.Sprintf("%x *fsimage\n", md5.Sum([]byte(text))))
 				}
 				if r := txids(storage.TxID(txid+1), storage.TxID(txid+3)); word != "" {
-					write(dir+"/"+r.Segment().Name, string(encodeSegment(r.First, word)))
+					write(dir+"/"+r.Segment().Name, string(backuptest.EncodeSegment(r.First, word)))
 				}
 			}
 			tt.change(w, dir)

@@ -115,7 +115,7 @@ func imageURLPath(txid storage.TxID) string {
 }
 
 // hasImage reports whether the NameNode still serves an image with the same txid and MD5 digest as image.
-func (n *nameNode) hasImage(ctx context.Context, image *entry) bool {
+func (n *nameNode) hasImage(ctx context.Context, image *Entry) bool {
 	p, _ := httpGet(ctx, n.cluster, n.timeout, n.url, imageURLPath(image.Last)) // only the status and the header matter
 	return p.status == http.StatusOK && p.header.Get("X-MD5-Digest") == image.MD5
 }

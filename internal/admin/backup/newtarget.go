@@ -33,7 +33,7 @@ func (s *saver) checkOutsideNamespace(t *Target) error {
 				return err
 			}
 		}
-		s.ownNamespace = t.blockPool() == s.identity.BlockPoolID
+		s.ownNamespace = t.blockPool() == s.live.identity.BlockPoolID
 	}
 	if !s.ownNamespace || s.head != nil || len(s.chain.numbers) > 0 {
 		return nil

@@ -23,7 +23,7 @@ func TestNewBackupRefusedInStorageDir(t *testing.T) {
 	nodetest.Must(t, os.Symlink("nn/current", "link"))
 	nodetest.Must(t, os.Symlink("../jn/ns1", "linked/ns1"))
 	w := newFixture(t).setCluster(0, ".1.")
-	w.cluster.Settings.EditsDir, _ = filepath.Abs("edits")
+	w.Admin.Settings.EditsDir, _ = filepath.Abs("edits")
 	open := func(name string) {
 		var err error
 		w.Target, err = Open(t.Context(), name, hadoopconf.Options{})
@@ -42,7 +42,7 @@ func TestNewBackupRefusedInStorageDir(t *testing.T) {
 	nodetest.Must(t, os.Rename("jn/saved", "nn/saved"))
 	open("nn/saved")
 	w.setCluster(0, ".1. .2.").wantSave("ok")
-	w.cluster.Journals[0].ID = "second"
+	w.Admin.Journals[0].ID = "second"
 	if err := w.checkNewBackup(w.source()); err != nil {
 		t.Error(err)
 	}
@@ -53,7 +53,7 @@ func TestNewBackupRefusedInStorageDir(t *testing.T) {
 func TestTargetInOwnNamespace(t *testing.T) {
 	for name, inside := range map[string]func(*fixture){
 		"by address": func(w *fixture) {
-			all, err := configuredNameNodes(t.Context(), w.cluster, w.cluster.Journals[0])
+			all, err := configuredNameNodes(t.Context(), w.Admin, w.Admin.Journals[0])
 			nodetest.Must(t, err)
 			w.Target.nameNodes = []string{all[0].rpcAddress}
 		},

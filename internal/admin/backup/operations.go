@@ -12,22 +12,22 @@ import (
 	"gojn/storage/editlog"
 )
 
-// An operation is one transaction of a segment. Its bytes are valid only during the callback that receives it.
-type operation struct {
+// An Operation is one transaction of a segment. Bytes is valid only during the callback that receives it.
+type Operation struct {
 	editlog.Frame
-	layout int32
-	bytes  []byte
+	Layout int32
+	Bytes  []byte
 }
 
-func (o operation) time() (time.Time, bool) { return editops.Time(o.layout, o.Op, o.Body(o.bytes)) }
+func (o Operation) time() (time.Time, bool) { return editops.Time(o.Layout, o.Op, o.Body(o.Bytes)) }
 
-// isSegmentMarker reports whether the operation only begins or ends a segment.
-func (o operation) isSegmentMarker() bool {
+// IsSegmentMarker reports whether the operation only begins or ends a segment.
+func (o Operation) IsSegmentMarker() bool {
 	return strings.HasSuffix(editops.Name(o.Op), "_LOG_SEGMENT")
 }
 
 // walkOperations calls visit for each operation in a segment, until visit returns false.
-func walkOperations(segment *io.SectionReader, visit func(operation) bool) error {
+func walkOperations(segment *io.SectionReader, visit func(Operation) bool) error {
 	r, err := editlog.NewReader(segment, segment.Size())
 	if err != nil {
 		return err
@@ -37,14 +37,14 @@ func walkOperations(segment *io.SectionReader, visit func(operation) bool) error
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		if err != nil || !visit(operation{frame, r.LayoutVersion(), bytes}) {
+		if err != nil || !visit(Operation{frame, r.LayoutVersion(), bytes}) {
 			return err
 		}
 	}
 }
 
 func latestTime(segment *io.SectionReader) (latest time.Time, err error) {
-	err = walkOperations(segment, func(o operation) bool {
+	err = walkOperations(segment, func(o Operation) bool {
 		if at, ok := o.time(); ok && at.After(latest) && at.Year() <= 9999 { // later years cannot be encoded in JSON
 			latest = at
 		}
@@ -53,8 +53,8 @@ func latestTime(segment *io.SectionReader) (latest time.Time, err error) {
 	return latest, err
 }
 
-// walkSavedSegment verifies the saved segment e, then calls visit for each of its operations until visit returns false.
-func (c *chain) walkSavedSegment(ctx context.Context, e *entry, visit func(operation) bool) error {
+// WalkSegment verifies the saved segment e, then calls visit for each of its operations until visit returns false.
+func (c *Catalog) WalkSegment(ctx context.Context, e *Entry, visit func(Operation) bool) error {
 	file, err := admin.TempFile()
 	if err != nil {
 		return err

@@ -49,7 +49,7 @@ func (p *TargetOpener) Open(ctx context.Context) (*Target, error) {
 	}
 	root, err := filepath.Abs(p.name)
 	return &Target{
-		store:         localStore{ownerPreservingFS{vfs.OS(), root, os.Geteuid()}},
+		store:         filestore.Local{FS: ownerPreservingFS{vfs.OS(), root, os.Geteuid()}},
 		root:          root,
 		heads:         &p.heads,
 		checkLocation: func(from Source) error { return checkOutsideStorageDirs(root, from) },
@@ -58,7 +58,7 @@ func (p *TargetOpener) Open(ctx context.Context) (*Target, error) {
 
 // NewTargetInFS returns a target for the directory dir in fsys. Tests use it with simulated file systems.
 func NewTargetInFS(fsys vfs.FS, dir string) *Target {
-	return &Target{store: localStore{fsys}, root: dir}
+	return &Target{store: filestore.Local{FS: fsys}, root: dir}
 }
 
 var (
@@ -101,9 +101,9 @@ func containsBackup(dir string) bool {
 // nothing.
 type knownHeads struct{ byDir sync.Map }
 
-func (known *knownHeads) remember(dir string, e *entry) {
+func (known *knownHeads) remember(dir string, e *Entry) {
 	if known != nil {
-		known.byDir.Store(dir, entry{Number: e.Number, hash: e.hash})
+		known.byDir.Store(dir, Entry{Number: e.Number, hash: e.hash})
 	}
 }
 
@@ -113,17 +113,17 @@ func (known *knownHeads) forget(dir string) {
 	}
 }
 
-func (known *knownHeads) lookup(dir string) (e entry) {
+func (known *knownHeads) lookup(dir string) (e Entry) {
 	if known != nil {
 		value, _ := known.byDir.Load(dir)
-		e, _ = value.(entry)
+		e, _ = value.(Entry)
 	}
 	return e
 }
 
 // checkKnownHead returns an error if end, the last entry seen earlier, has disappeared from the chain other than by
 // pruning. The error is not a refusal, because the disk may be mounted again.
-func (c *chain) checkKnownHead(end entry) error {
+func (c *chain) checkKnownHead(end Entry) error {
 	if end.Number < c.start.number {
 		return nil
 	}

@@ -49,7 +49,7 @@ func TestTargetVanishes(t *testing.T) {
 	nodetest.Must(t, err)
 	nodetest.Must(t, os.Rename(root, root+".away"))
 
-	if err := c.append(t.Context(), head, &entry{Range: txids(4, 6)}, func(io.Writer) error { return nil }); err == nil {
+	if err := c.append(t.Context(), head, &Entry{Range: txids(4, 6)}, func(io.Writer) error { return nil }); err == nil {
 		t.Error("an entry was added")
 	}
 	wantError := func() {
@@ -96,7 +96,7 @@ func TestSaveAsRootPreservesOwner(t *testing.T) {
 	go func() {
 		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		_ = unix.Setfsuid(user)
-		_, err := (&Target{store: localStore{ownerPreservingFS{vfs.OS(), root, user}}, root: root}).Verify(t.Context(), "ns1", noProgress)
+		_, err := NewTargetInFS(ownerPreservingFS{vfs.OS(), root, user}, root).Verify(t.Context(), "ns1", noProgress)
 		done <- err
 	}()
 	if err := <-done; err == nil || !strings.Contains(err.Error(), `0000000002 belongs to uid 0`) || !strings.Contains(err.Error(), "chown -R 54321") {

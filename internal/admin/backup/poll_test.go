@@ -30,7 +30,7 @@ func TestSaveAllowsForDelayedMetrics(t *testing.T) {
 				defer from.Close()
 			}
 			from.Poll = func() (admin.Quorum, error) {
-				q, err := w.poll()
+				q, err := w.Poll()
 				for i := range q.Nodes {
 					q.Nodes[i].Kind = admin.Java
 					tt.stale(&q.Nodes[i])
@@ -38,11 +38,11 @@ func TestSaveAllowsForDelayedMetrics(t *testing.T) {
 				return q, err
 			}
 			if tt.every {
-				from.pollAgain = func(_ context.Context, q admin.Quorum) (admin.Quorum, error) { return q, nil }
+				from.PollAgain = func(_ context.Context, q admin.Quorum) (admin.Quorum, error) { return q, nil }
 			}
-			w.mu.Unlock()
+			w.Unlock()
 			saved, err := w.Save(t.Context(), from, noProgress)
-			w.mu.Lock()
+			w.Lock()
 			if err != nil || len(saved.Problems) > 0 || saved.UpTo.IsZero() || tt.every && time.Since(saved.UpTo) < from.metricsDelay {
 				t.Errorf("%+v, %v", saved, err)
 			}

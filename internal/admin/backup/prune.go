@@ -113,20 +113,20 @@ func (t *Target) prune(ctx context.Context, journal string, keep time.Duration, 
 	// timestamps say. A timestamp far in the future is simply wrong, and does not make an entry recent.
 	limit := present.Add(-keep)
 	young := func(at time.Time) bool { return at.After(limit) && !at.After(now.Add(clockSlack)) }
-	recent := func(e *entry) bool { return young(e.Saved) || young(e.Latest) }
+	recent := func(e *Entry) bool { return young(e.Saved) || young(e.Latest) }
 	c, err := t.loadCatalogUntil(ctx, journal, false, recent)
 	if err != nil {
 		return result, err
 	}
 	first, image, err := c.chooseNewStart(ctx, limit)
-	result.Problems = c.problems
+	result.Problems = c.Problems
 	if err != nil {
 		return result, err
 	}
 	if first != nil {
 		s := startRecord{first.Number, image.Last}
-		err := createDirAtomically(c.store, path.Join(c.dir, s.name()), func(tmp string) error {
-			return writeText(c.store, tmp, startFile, first.hash+"\n")
+		err := filestore.CreateDirAtomically(c.store, path.Join(c.dir, s.name()), func(tmp string) error {
+			return filestore.WriteText(c.store, tmp, startFile, first.hash+"\n")
 		})
 		entries := slices.Index(c.numbers, s.number)
 		// Ignore err if the start has advanced anyway, perhaps because another process recorded it.
@@ -168,8 +168,8 @@ func (t *Target) plausibleNow(ctx context.Context, journal string, now time.Time
 
 // chooseNewStart returns the first entry to retain, and the newest intact image saved no later than limit. Both are nil
 // if nothing can be removed.
-func (c *catalog) chooseNewStart(ctx context.Context, limit time.Time) (first, image *entry, err error) {
-	for _, s := range slices.Backward(c.spans()) {
+func (c *Catalog) chooseNewStart(ctx context.Context, limit time.Time) (first, image *Entry, err error) {
+	for _, s := range slices.Backward(c.Spans()) {
 		for _, image := range slices.Backward(s.images) {
 			first := c.firstNeeded(image)
 			if image.Saved.After(limit) || first == nil {
@@ -178,7 +178,7 @@ func (c *catalog) chooseNewStart(ctx context.Context, limit time.Time) (first, i
 			if first.Number <= c.start.number {
 				return nil, nil, nil
 			}
-			intact, err := c.verifyEntries(ctx, []*entry{image}, func(int, int) {})
+			intact, err := c.VerifyEntries(ctx, []*Entry{image}, func(int, int) {})
 			if intact || err != nil {
 				return first, image, err
 			}
@@ -192,14 +192,14 @@ func (c *catalog) chooseNewStart(ctx context.Context, limit time.Time) (first, i
 //
 // The edits that follow an image may have been saved before it. If the segments that precede image in its run do not
 // reach back to the first of those edits, an unreadable entry may hold them, and firstNeeded returns nil.
-func (c *catalog) firstNeeded(image *entry) *entry {
-	startsEarlyEnough := func(e *entry) bool { return !e.isImage() && e.First <= image.Last+1 }
-	for _, run := range c.runs {
+func (c *Catalog) firstNeeded(image *Entry) *Entry {
+	startsEarlyEnough := func(e *Entry) bool { return !e.IsImage() && e.First <= image.Last+1 }
+	for _, run := range c.Runs {
 		at := slices.Index(run, image)
 		if at < 0 || !slices.ContainsFunc(run[:at], startsEarlyEnough) {
 			continue
 		}
-		return run[slices.IndexFunc(run, func(e *entry) bool { return e.Last >= image.Last })]
+		return run[slices.IndexFunc(run, func(e *Entry) bool { return e.Last >= image.Last })]
 	}
 	return nil
 }

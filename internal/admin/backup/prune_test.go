@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -35,9 +36,9 @@ func appendEntries(t *testing.T, target *Target, entries string) *Target {
 	head, err := c.readHead()
 	nodetest.Must(t, err)
 	var end storage.TxID
-	nodetest.Must(t, c.walkBack(head, func(e *entry) bool { end = max(end, e.Last); return true }))
+	nodetest.Must(t, c.walkBack(head, func(e *Entry) bool { end = max(end, e.Last); return true }))
 	for word := range strings.FieldsSeq(entries) {
-		e := &entry{Format: entryFormat, Number: 1, ContiguousFrom: 1}
+		e := &Entry{Format: entryFormat, Number: 1, ContiguousFrom: 1}
 		if head != nil {
 			e.Number, e.PreviousHash, e.ContiguousFrom, e.Identity = head.Number+1, head.hash, head.ContiguousFrom, head.Identity
 		}
@@ -56,12 +57,12 @@ func appendEntries(t *testing.T, target *Target, entries string) *Target {
 			end = e.Last
 		}
 		e.Saved, head = onDay(saved), e
-		nodetest.Must(t, createDirWithParents(c.store, c.entryDir(e.Number), func(tmp string) error {
-			nodetest.Must(t, c.store.Write(path.Join(tmp, e.fileName()+".zst"), func(w io.Writer) error {
+		nodetest.Must(t, filestore.CreateDirWithParents(c.store, c.entryDir(e.Number), func(tmp string) error {
+			nodetest.Must(t, c.store.Write(path.Join(tmp, e.FileName()+".zst"), func(w io.Writer) error {
 				return c.pack(t.Context(), e, w, func(w io.Writer) error { _, err := io.WriteString(w, word); return err })
 			}))
 			text, err := e.seal()
-			return errors.Join(err, writeText(c.store, tmp, entryFile, text))
+			return errors.Join(err, filestore.WriteText(c.store, tmp, entryFile, text))
 		}))
 	}
 	return target
@@ -178,7 +179,9 @@ func TestMissingFirstEntries(t *testing.T) {
 		}
 	}
 	target := appendEntries(t, memTarget(memfs.New()), threeImages)
-	nodetest.Must(t, createDirWithParents(target.store, "/saved/ns1/"+startRecord{3, 6}.name(), func(tmp string) error { return writeText(target.store, tmp, startFile, "other\n") }))
+	nodetest.Must(t, filestore.CreateDirWithParents(target.store, "/saved/ns1/"+startRecord{3, 6}.name(), func(tmp string) error {
+		return filestore.WriteText(target.store, tmp, startFile, "other\n")
+	}))
 	_, err := prune(t, target, 40)
 	if names, _ := target.store.List("/saved/ns1"); err == nil || names[0] != "0000000001" || len(verify(t, target).Problems) == 0 {
 		t.Errorf("%v; %v", err, names)
@@ -222,7 +225,7 @@ func TestConcurrentPrune(t *testing.T) {
 	nodetest.Must(t, err)
 	_, err = prune(t, memTarget(whole), 50)
 	nodetest.Must(t, err)
-	if err := c.unpack(t.Context(), c.runs[0][1], io.Discard); !errors.Is(err, errPruned) {
+	if err := c.unpack(t.Context(), c.Runs[0][1], io.Discard); !errors.Is(err, errPruned) {
 		t.Error(err)
 	}
 }
@@ -238,16 +241,16 @@ func problemsError(problems []string) error {
 // 4046bf5 created the fixture from the log in twoImages.
 func TestBackupFromEarlierVersion(t *testing.T) {
 	w := newFixture(t)
-	w.Target = &Target{store: localStore{vfs.OS()}, root: t.TempDir()}
+	w.Target = &Target{store: filestore.Local{FS: vfs.OS()}, root: t.TempDir()}
 	nodetest.Must(t, os.CopyFS(w.root, os.DirFS("testdata/4046bf5")))
 	w.wantSpans("[0-9]")
 	old, err := w.loadCatalog(t.Context(), "ns1")
 	nodetest.Must(t, err)
 	var last bytes.Buffer // the nodes must serve exactly the saved bytes
-	nodetest.Must(t, old.unpack(t.Context(), old.runs[0][3], &last))
+	nodetest.Must(t, old.unpack(t.Context(), old.Runs[0][3], &last))
 	w.setCluster(7, "___ ___ .3. .4.")
-	for _, n := range w.nodes {
-		n.segments[txids(7, 9)] = last.Bytes()
+	for _, n := range w.Nodes {
+		n.Segments[txids(7, 9)] = last.Bytes()
 	}
 	w.wantSave("ok")
 	w.wantSpans("[0-12]")
@@ -264,9 +267,7 @@ func TestBackupFromEarlierVersion(t *testing.T) {
 	nodetest.Must(t, w.store.RemoveAll(c.entryDir(c.numbers[len(c.numbers)-1]))) // no node has this segment
 	w.setCluster(14, "___ ___ ___ .4. .5.").wantSave("ok")
 	wantContents(t, w.Target, "[7-15] []")
-	plan, err := w.plan("8")
-	nodetest.Must(t, err)
-	nodetest.Must(t, plan.Write(t.Context(), noProgress))
+	w.wantRestorable(8)
 }
 
 // TestPruneWithoutNewStartRecord: Prune fails if it cannot write the start record, and writes none if there is nothing

@@ -46,11 +46,11 @@ type readResult struct {
 }
 
 // neededEntries returns the entries that a restore of the latest transaction reads.
-func (s *saver) neededEntries() []*entry {
+func (s *saver) neededEntries() []*Entry {
 	if s.lastImage == nil {
 		return nil
 	}
-	needed := []*entry{s.lastImage}
+	needed := []*Entry{s.lastImage}
 	for _, e := range s.segments {
 		if e.Last > s.lastImage.Last {
 			needed = append(needed, e)
@@ -90,12 +90,12 @@ func (s *saver) readBackNeededFiles(ctx context.Context, progress func(done, tot
 	return foundCorruption, nil
 }
 
-func (r *readBack) unchecked(entries []*entry) []*entry {
-	return slices.DeleteFunc(entries, func(e *entry) bool { return !r.checked[e.hash].at.IsZero() })
+func (r *readBack) unchecked(entries []*Entry) []*Entry {
+	return slices.DeleteFunc(entries, func(e *Entry) bool { return !r.checked[e.hash].at.IsZero() })
 }
 
 // due returns the entries that a continuous backup should start to read now.
-func (r *readBack) due(needed, damaged []*entry, now time.Time) (due []*entry) {
+func (r *readBack) due(needed, damaged []*Entry, now time.Time) (due []*Entry) {
 	if r.running != nil {
 		return nil
 	}
@@ -113,7 +113,7 @@ func (r *readBack) due(needed, damaged []*entry, now time.Time) (due []*entry) {
 }
 
 // start reads the entries in the background, at a limited rate.
-func (r *readBack) start(ctx context.Context, open func(context.Context) (*Target, error), journal string, entries []*entry) {
+func (r *readBack) start(ctx context.Context, open func(context.Context) (*Target, error), journal string, entries []*Entry) {
 	ctx, r.cancel = context.WithCancel(ctx)
 	done := make(chan readResult, 1)
 	r.running = done
@@ -165,7 +165,7 @@ func (r *readBack) stop() {
 }
 
 // readFiles verifies the entries' files, and writes their content to w. It stops at a file that cannot be accessed.
-func readFiles(ctx context.Context, c *chain, entries []*entry, w io.Writer, progress func(done, total int)) readResult {
+func readFiles(ctx context.Context, c *chain, entries []*Entry, w io.Writer, progress func(done, total int)) readResult {
 	defer progress(len(entries), len(entries))
 	result := readResult{checked: make(map[string]fileCheck)}
 	for i, e := range entries {

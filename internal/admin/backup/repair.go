@@ -29,17 +29,17 @@ func (s *saver) loadLatestEntries(ctx context.Context, t *Target) (err error) {
 		}
 		return err
 	}
-	s.identity = s.head.Identity
-	var segments []*entry // newest first
+	s.live.identity = s.head.Identity
+	var segments []*Entry // newest first
 	var checkErr error
-	var oldest *entry
-	err = s.chain.walkBack(s.head, func(e *entry) bool {
+	var oldest *Entry
+	err = s.chain.walkBack(s.head, func(e *Entry) bool {
 		oldest = e
 		if e.canPrecedeTail() {
 			s.lastSegment = cmp.Or(s.lastSegment, e)
 		}
 		switch {
-		case !e.isImage():
+		case !e.IsImage():
 			segments = append(segments, e)
 		case s.lastImage == nil && len(s.damaged) == 0:
 			var good bool
@@ -107,7 +107,7 @@ func (s *saver) loadTail(ctx context.Context) (err error) {
 
 // fileLooksIntact reports whether the data file of e appears to be intact. A file of the expected size is trusted, unless
 // it was found corrupt when it was read back. If the size differs, fileLooksIntact reads the file and verifies its hash.
-func (s *saver) fileLooksIntact(ctx context.Context, e *entry) (bool, error) {
+func (s *saver) fileLooksIntact(ctx context.Context, e *Entry) (bool, error) {
 	if why := s.readBack.checked[e.hash].corruption; why != nil {
 		s.notef("the backup is corrupt: %v", why)
 		return false, nil
@@ -133,25 +133,25 @@ func (s *saver) fileLooksIntact(ctx context.Context, e *entry) (bool, error) {
 	return true, nil
 }
 
-func (s *saver) dataFilePath(e *entry) string {
-	if e.isTail() {
-		return path.Join(s.chain.tailDir(e.Last), e.fileName()+".zst")
+func (s *saver) dataFilePath(e *Entry) string {
+	if e.IsTail() {
+		return path.Join(s.chain.tailDir(e.Last), e.FileName()+".zst")
 	}
-	return path.Join(s.chain.entryDir(e.Number), e.fileName()+".zst")
+	return path.Join(s.chain.entryDir(e.Number), e.FileName()+".zst")
 }
 
 // repairSegments replaces the backup's damaged segments with copies from the JournalNodes. If no matching copy is
 // available, only a later image can make the end of the backup restorable again.
 func (s *saver) repairSegments(ctx context.Context) error {
 	for _, e := range s.damaged {
-		if e.isImage() {
+		if e.IsImage() {
 			continue
 		}
-		s.probeSegment(ctx, e.First)
+		s.live.ProbeSegment(ctx, e.First)
 		saved := false
 		var failed error
 		// The error can be ignored: failed downloads are already recorded as notes.
-		_ = s.forEachCopy(ctx, e.Range, 1, func(_ admin.Node, c *admin.Copy) error {
+		_ = s.live.forEachCopy(ctx, e.Range, 1, func(_ admin.Node, c *admin.Copy) error {
 			saved, failed = e.isPrefixOf(ctx, io.NewSectionReader(c, 0, c.Size()))
 			if saved && failed == nil {
 				failed = s.rewrite(ctx, e, io.LimitReader(c, e.Size))
@@ -162,7 +162,7 @@ func (s *saver) repairSegments(ctx context.Context) error {
 		case failed != nil:
 			return failed
 		case saved:
-			s.notef("%s was repaired in the backup with a JournalNode's copy", e.fileName())
+			s.notef("%s was repaired in the backup with a JournalNode's copy", e.FileName())
 		default:
 			s.lastImage = nil
 			s.minImageTxID = max(s.minImageTxID, e.Last)
@@ -173,19 +173,19 @@ func (s *saver) repairSegments(ctx context.Context) error {
 
 // rewrite replaces the damaged data file of e. The old file stays until the new one is complete, because it may only be on a DataNode
 // that is down.
-func (s *saver) rewrite(ctx context.Context, e *entry, content io.Reader) error {
-	tmp := s.dataFilePath(e) + partialMarker
+func (s *saver) rewrite(ctx context.Context, e *Entry, content io.Reader) error {
+	tmp := s.dataFilePath(e) + filestore.PartialMarker
 	if err := s.chain.store.RemoveAll(tmp); err != nil {
 		return err
 	}
-	err := s.chain.store.Write(tmp, func(w io.Writer) error { return s.chain.pack(ctx, new(entry), w, fillFrom(content)) })
+	err := s.chain.store.Write(tmp, func(w io.Writer) error { return s.chain.pack(ctx, new(Entry), w, fillFrom(content)) })
 	if err != nil {
 		return err
 	}
 	return s.replaceDataFile(e, tmp)
 }
 
-func (s *saver) replaceDataFile(e *entry, with string) error {
+func (s *saver) replaceDataFile(e *Entry, with string) error {
 	if err := s.chain.store.RenameDir(with, s.dataFilePath(e)); err != nil {
 		return err
 	}
@@ -194,17 +194,17 @@ func (s *saver) replaceDataFile(e *entry, with string) error {
 }
 
 // repairImage replaces a damaged image with the download in dir, if that has the same content. It reports whether it has done so.
-func (s *saver) repairImage(download *entry, dir string) (bool, error) {
+func (s *saver) repairImage(download *Entry, dir string) (bool, error) {
 	for _, e := range s.damaged {
 		// With another size, each later backup would have to read the whole file before it saves anything.
 		sameSize := e.CompressedSize == download.CompressedSize || e.CompressedSize == 0
-		if !e.isImage() || e.Last != download.Last || e.SHA256 != download.SHA256 || !sameSize {
+		if !e.IsImage() || e.Last != download.Last || e.SHA256 != download.SHA256 || !sameSize {
 			continue
 		}
-		if err := s.replaceDataFile(e, path.Join(dir, e.fileName()+".zst")); err != nil {
+		if err := s.replaceDataFile(e, path.Join(dir, e.FileName()+".zst")); err != nil {
 			return false, err
 		}
-		s.notef("%s was repaired in the backup with a NameNode's copy", e.fileName())
+		s.notef("%s was repaired in the backup with a NameNode's copy", e.FileName())
 		s.lastImage = e
 		return true, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"path"
 	"testing"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -52,7 +53,7 @@ func TestSaveRepairsNeededFiles(t *testing.T) {
 				for range 2 {
 					w.wantSave(tt.want)
 				}
-				if p, err := w.plan("latest"); (err == nil && p.TxID == 11) != (tt.want == "ok") || w.saved.UpTo.IsZero() == (tt.want == "ok") {
+				if _, err := w.readToRestore(11); (err == nil) != (tt.want == "ok") || w.saved.UpTo.IsZero() == (tt.want == "ok") {
 					t.Errorf("restore: %v; saved up to %v", err, w.saved.UpTo)
 				}
 				if w.saved.Unsafe == (tt.want == "ok") {
@@ -80,5 +81,5 @@ func (w *fixture) damage(file, how string) {
 	default:
 		content[len(content)*2/3] ^= 1
 	}
-	nodetest.Must(w.T, writeText(w.store, "/", file, string(content)))
+	nodetest.Must(w.T, filestore.WriteText(w.store, "/", file, string(content)))
 }

@@ -21,7 +21,7 @@ const setAsideMarker = ".damaged-"
 // target can be written, and the cluster belongs to the backup and still has all their edits.
 func (s *saver) rewind(ctx context.Context, t *Target) (bool, error) {
 	c := s.chain
-	var kept *entry
+	var kept *Entry
 	from := s.damagedFrom
 	for ; from > c.start.number; from-- {
 		var err error
@@ -34,15 +34,14 @@ func (s *saver) rewind(ctx context.Context, t *Target) (bool, error) {
 	if kept == nil && c.start.number > 1 {
 		return false, nil // A chain that was pruned cannot begin again.
 	}
-	cluster := &saver{Source: s.Source, identity: s.identity, head: s.head}
+	cluster := NewLiveCluster(s.Source, s.live.identity)
 	if kept != nil {
 		cluster.identity = kept.Identity
-		cluster.head = kept
 	}
-	if _, err := cluster.pollCluster(ctx, t); err != nil {
+	if _, err := cluster.poll(ctx, func(*nameNode) bool { return true }); err != nil {
 		return false, err
 	}
-	if cluster.ownNamespace && kept == nil {
+	if cluster.hasNameNodeAt(t.nameNodes) && kept == nil {
 		return false, nil // A new backup would be refused.
 	}
 	numbers := slices.DeleteFunc(slices.Clone(c.numbers), func(n int) bool { return n < from })
@@ -51,9 +50,7 @@ func (s *saver) rewind(ctx context.Context, t *Target) (bool, error) {
 	}
 	if s.lastSegment != nil {
 		// The later entries are intact, and may be the only copy of a history that the cluster has abandoned.
-		cluster.chain = c
-		cluster.lastSegment = s.lastSegment
-		if _, err := cluster.sameHistory(ctx); filestore.Refused(err) {
+		if _, err := cluster.sameHistory(ctx, c, s.lastSegment, nil); filestore.Refused(err) {
 			return false, err
 		}
 	}
@@ -74,7 +71,7 @@ func (s *saver) rewind(ctx context.Context, t *Target) (bool, error) {
 }
 
 // hasEditsOf reports whether the JournalNodes have each segment of the given entries, judged by the names of their files.
-func (s *saver) hasEditsOf(ctx context.Context, c *chain, numbers []int) (bool, error) {
+func (l *LiveCluster) hasEditsOf(ctx context.Context, c *chain, numbers []int) (bool, error) {
 	for _, number := range numbers {
 		names, err := c.store.Files(c.entryDir(number))
 		if err != nil && !filestore.IsDamage(err) {
@@ -85,8 +82,8 @@ func (s *saver) hasEditsOf(ctx context.Context, c *chain, numbers []int) (bool, 
 			if !isSegment {
 				continue
 			}
-			s.probeSegment(ctx, segment.First)
-			if !slices.Contains(s.quorum.Segments(), storage.Range{First: segment.First, Last: segment.Last}) {
+			l.ProbeSegment(ctx, segment.First)
+			if !slices.Contains(l.Quorum.Segments(), storage.Range{First: segment.First, Last: segment.Last}) {
 				return false, nil
 			}
 		}

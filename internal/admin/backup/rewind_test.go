@@ -59,8 +59,8 @@ func TestNothingIsSetAsideInDoubt(t *testing.T) {
 	for name, change := range map[string]func(*fixture){
 		"an edit is purged":            func(w *fixture) { w.setCluster(6, "___ ___ .3. .4+") },
 		"the cluster was restored":     func(w *fixture) { w.setCluster(0, ".1. .2. .8. .9+") },
-		"the cluster was formatted":    func(w *fixture) { w.nameNodes[0].BlockPoolID = "BP-2" },
-		"no NameNode has an fsimage":   func(w *fixture) { w.nameNodes[0].BlockPoolID, w.nameNodes[1].BlockPoolID = "", "" },
+		"the cluster was formatted":    func(w *fixture) { w.NameNodes[0].BlockPoolID = "BP-2" },
+		"no NameNode has an fsimage":   func(w *fixture) { w.NameNodes[0].BlockPoolID, w.NameNodes[1].BlockPoolID = "", "" },
 		"the target cannot be written": func(w *fixture) { w.store = unwritableStore{w.store} },
 	} {
 		w := newFixture(t)

@@ -11,28 +11,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/jnserver/peers"
 	"gojn/storage"
 )
-
-// A Source describes a live journal and how to query it.
-type Source struct {
-	Cluster *admin.Cluster
-	Journal peers.Journal
-	// Poll polls the JournalNodes. Save calls it after reading the target, so that the target cannot appear to be ahead
-	// of the nodes.
-	Poll func() (admin.Quorum, error)
-	// Timeout limits each HTTP request other than a download.
-	Timeout time.Duration
-	// NameDirs lists the NameNode storage directories from which a first backup copies older images. If it is empty,
-	// the NameNodes' own directories are used, provided they exist on this machine.
-	NameDirs []string
-	// Session, if not nil, carries state over from the previous call of Save.
-	*Session
-
-	pollAgain    func(context.Context, admin.Quorum) (admin.Quorum, error) // if nil, Cluster.PollAgain is used
-	metricsDelay time.Duration                                             // if zero, javaMetricsAge is used
-}
 
 // Saved reports what a call of Save added to the backup, and where the backup now ends.
 type Saved struct {
@@ -59,29 +39,33 @@ type Saved struct {
 	Unsafe bool `json:"-"`
 }
 
-// A saver holds the state of one call of Save. A restore also uses a saver to compare the live journal with the backup.
+// A saver holds the state of one call of Save.
 type saver struct {
 	Source
-	quorum    admin.Quorum
-	result    Saved
-	chain     *chain
-	identity  Identity
-	nameNodes []*nameNode // the responding NameNodes, the one with the newest image first
+	live *LiveCluster
+	// result lacks the notes, which are collected in live, until summary completes it.
+	result Saved
+	chain  *chain
 	// head is the last entry of the chain. lastSegment and lastImage are the newest segment and the newest usable image
 	// since the last gap. Each may be nil. If the chain has no segment yet, lastSegment is its first image.
-	head, lastSegment, lastImage *entry
+	head, lastSegment, lastImage *Entry
 	// tail describes the saved prefix of the in-progress segment, or is nil if there is none or its metadata is
 	// corrupt. tailLast is the prefix's last txid, even if the metadata is corrupt. tailValid is set if the tail
 	// follows lastSegment and its file appears intact.
-	tail                 *entry
+	tail                 *Entry
 	tailLast             storage.TxID
 	tailValid, wroteTail bool
 	ownNamespace         bool                       // set if the target is in the namespace that is being backed up
-	segments             []*entry                   // the segments that a restore of the latest transaction may need
+	segments             []*Entry                   // the segments that a restore of the latest transaction may need
 	damagedFrom          int                        // the lowest number of a needed entry whose entry.json is damaged, or 0
-	damaged              []*entry                   // entries near the end of the chain whose files are missing or corrupt
+	damaged              []*Entry                   // entries near the end of the chain whose files are missing or corrupt
 	minImageTxID         storage.TxID               // older images are useless, because edits after them are lost
 	localSegments        map[storage.Range]*nameDir // local directories with segments that the JournalNodes have purged
+}
+
+// newSaver returns a saver that continues the result and the notes of an earlier attempt.
+func newSaver(from Source, result Saved, notes []string) *saver {
+	return &saver{Source: from, live: &LiveCluster{Source: from, Notes: notes}, result: result}
 }
 
 // Save adds the committed segments and the newest image to the target, unless they are already there, and updates the
@@ -97,8 +81,9 @@ func (t *Target) Save(ctx context.Context, from Source, progress func(done, tota
 		from.readBack = readBack{}
 	}
 	result := Saved{Journal: from.Journal.ID}
+	var notes []string
 	for attempt := 1; ; attempt++ {
-		s := &saver{Source: from, result: result}
+		s := newSaver(from, result, notes)
 		err := s.run(ctx, t, progress)
 		again := false
 		if err == nil {
@@ -112,6 +97,7 @@ func (t *Target) Save(ctx context.Context, from Source, progress func(done, tota
 			return s.summary(), cmp.Or(context.Cause(ctx), err)
 		}
 		result = s.result
+		notes = s.live.Notes
 		result.UpTo = time.Time{}
 	}
 }
@@ -121,6 +107,7 @@ const maxSaveAttempts = 3
 
 // summary returns the result, completed with where the backup now ends.
 func (s *saver) summary() Saved {
+	s.result.Notes = s.live.Notes
 	if s.tailValid {
 		s.result.LastInProgress = s.tail.Last
 	}
@@ -143,11 +130,7 @@ func (s *saver) summary() Saved {
 	return s.result
 }
 
-func (s *saver) notef(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !slices.Contains(s.result.Notes, text) {
-		s.result.Notes = append(s.result.Notes, text)
-	}
-}
+func (s *saver) notef(format string, args ...any) { s.live.notef(format, args...) }
 
 func (s *saver) problemf(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(s.result.Problems, text) {
@@ -161,7 +144,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		if rewound, failed := s.rewind(ctx, t); failed != nil {
 			return failed
 		} else if rewound {
-			*s = saver{Source: s.Source, result: s.result}
+			*s = *newSaver(s.Source, s.result, s.live.Notes)
 			return s.run(ctx, t, progress)
 		}
 	}
@@ -187,11 +170,11 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	if err := s.checkOutsideNamespace(t); err != nil {
 		return err
 	}
-	if readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); readable < s.quorum.Majority() {
+	if readable := s.live.Quorum.Count(func(n admin.Node) bool { return n.Formatted }); readable < s.live.Quorum.Majority() {
 		s.problemf("only %d of %d JournalNodes can be read: the others may have later segments",
-			readable, len(s.quorum.Nodes))
+			readable, len(s.live.Quorum.Nodes))
 	}
-	lastAcked, known, asOf, err := s.lastAcknowledged(ctx, asOf)
+	lastAcked, known, asOf, err := s.live.lastAcknowledged(ctx, asOf)
 	if err != nil {
 		return err
 	}
@@ -217,6 +200,24 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	return err
 }
 
+// pollCluster polls the NameNodes and the JournalNodes, and returns the time at which the JournalNodes were polled.
+func (s *saver) pollCluster(ctx context.Context, t *Target) (time.Time, error) {
+	if s.lastSegment != nil {
+		s.live.savedLayout = s.lastSegment.Layout
+	}
+	polledAt, err := s.live.poll(ctx, s.hasNewImage)
+	s.ownNamespace = s.live.hasNameNodeAt(t.nameNodes)
+	if s.live.nameNodesDown {
+		s.problemf("no NameNode can be queried: only segments are saved")
+	}
+	return polledAt, err
+}
+
+// sameHistory reports whether the cluster is known to contain the same transactions as the end of the backup.
+func (s *saver) sameHistory(ctx context.Context) (bool, error) {
+	return s.live.sameHistory(ctx, s.chain, s.lastSegment, s.lastImage)
+}
+
 // judgeImage records a problem if the saved edits have no fsimage. The caller reports saveErr itself.
 func (s *saver) judgeImage(saveErr error) {
 	switch {
@@ -237,7 +238,7 @@ func (s *saver) judgeImage(saveErr error) {
 // argument known tells whether lastAcked is certain, and readErr why the in-progress segment could not be read.
 func (s *saver) judgeEnd(lastAcked storage.TxID, known bool, asOf time.Time, readErr error) {
 	last := s.newestEdits().Last
-	aheadOfNodes := s.quorum.Count(func(n admin.Node) bool { return n.Last >= last }) == 0
+	aheadOfNodes := s.live.Quorum.Count(func(n admin.Node) bool { return n.Last >= last }) == 0
 	switch {
 	case !known && len(s.result.Problems) == 0:
 		s.problemf("too few JournalNodes are healthy to confirm that the journal ends at txid %d: run journalnode status",
@@ -264,7 +265,7 @@ var errUnconfirmedEdits = errors.New(
 	"too few JournalNodes confirm that these edits come from a single NameNode and follow the edits in the backup")
 
 // newestEdits returns the saved in-progress segment if it is valid, and otherwise s.lastSegment.
-func (s *saver) newestEdits() *entry {
+func (s *saver) newestEdits() *Entry {
 	if s.tailValid {
 		return s.tail
 	}
@@ -278,8 +279,8 @@ func (s *saver) catchUp(
 	ctx context.Context, lastAcked storage.TxID, progress func(done, total int),
 ) (continues bool, readErr, err error) {
 	timeLeft := 400 * time.Millisecond
-	if s.isOneTime() && s.quorum.Count(func(n admin.Node) bool { return n.Kind == admin.Java }) > 0 {
-		timeLeft = s.metricsAge() // a Java JournalNode may not report a new writer's epoch yet
+	if s.isOneTime() && s.live.Quorum.Count(func(n admin.Node) bool { return n.Kind == admin.Java }) > 0 {
+		timeLeft = s.live.metricsAge() // a Java JournalNode may not report a new writer's epoch yet
 	}
 	for pause := 20 * time.Millisecond; ; pause = min(4*pause, time.Second) {
 		continues, err = s.saveSegments(ctx, continues, progress)
@@ -311,13 +312,13 @@ func (s *saver) catchUp(
 // in the meantime, so pollAndCheckHistory also checks that it has not diverged from the backup.
 func (s *saver) pollAndCheckHistory(ctx context.Context) error {
 	writerEpoch := func() (newest storage.Epoch) {
-		for _, n := range s.quorum.Nodes {
+		for _, n := range s.live.Quorum.Nodes {
 			newest = max(newest, n.Writer)
 		}
 		return newest
 	}
 	before := writerEpoch()
-	if err := s.pollJournalNodes(ctx); err != nil {
+	if err := s.live.PollJournalNodes(ctx); err != nil {
 		return err
 	}
 	if writerEpoch() == before {
@@ -329,8 +330,8 @@ func (s *saver) pollAndCheckHistory(ctx context.Context) error {
 	return nil
 }
 
-func (s *saver) append(ctx context.Context, e *entry, fill func(io.Writer) error) error {
-	e.Identity = s.identity
+func (s *saver) append(ctx context.Context, e *Entry, fill func(io.Writer) error) error {
+	e.Identity = s.live.identity
 	if err := s.chain.append(ctx, s.head, e, fill); err != nil {
 		return err
 	}

@@ -8,13 +8,15 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 )
 
 func TestSave(t *testing.T) {
 	damage := func(w *fixture, nodes int) {
-		for _, n := range w.nodes[:nodes] {
-			n.segments[txids(4, 6)][30]++
+		for _, n := range w.Nodes[:nodes] {
+			n.Segments[txids(4, 6)][30]++
 		}
 	}
 	for name, tt := range map[string]struct {
@@ -25,21 +27,28 @@ func TestSave(t *testing.T) {
 		"two copies damaged":   {func(w *fixture) { damage(w, 2) }, "ok", "[0-9]"},
 		"all damaged":          {func(w *fixture) { damage(w, 3) }, "failed: segment 4-6: no node has", "[0-3]"},
 		"damaged before image": {func(w *fixture) { damage(w.setCluster(6, ".1. .2. .3."), 3) }, "gap: txids 4-6", "[0-3 6-9]"},
-		"not committed":        {func(w *fixture) { w.nodes[0].segments[txids(10, 11)] = encodeSegment(10, "..") }, "ok", "[0-9]"},
-		"nodes contradict": {func(w *fixture) { w.nodes[0].segments[txids(5, 6)] = encodeSegment(5, "..") },
+		"not committed": {func(w *fixture) { w.Nodes[0].Segments[txids(10, 11)] = backuptest.EncodeSegment(10, "..") },
+			"ok", "[0-9]"},
+		"nodes contradict": {func(w *fixture) { w.Nodes[0].Segments[txids(5, 6)] = backuptest.EncodeSegment(5, "..") },
 			"failed: the JournalNodes have conflicting", "[0-3]"},
-		"purged":               {func(w *fixture) { w.setCluster(7, "______ .3.") }, "gap: txids 4-6", "[0-3 7-9]"},
-		"purged, image ahead":  {func(w *fixture) { w.setCluster(10, "______ .3.") }, "gap: txids 4-6", "[0-3]"},
-		"one node left":        {func(w *fixture) { w.nodes[0].down, w.nodes[1].down = true, true }, "only 1 of 3", "[0-9]"},
-		"one left, with a gap": {func(w *fixture) { w.setCluster(6, ".1. ___ .3.").nodes[0].down, w.nodes[1].down = true, true }, "failed: cannot continue", "[0-3]"},
-		"no NameNode":          {func(w *fixture) { clear(w.nameNodes[:]) }, "no NameNode can be queried", "[0-9]"},
-		"one image damaged":    {func(w *fixture) { w.setCluster(6, ".1. .2.").nameNodes[0].Damaged = true }, "ok", "[0-6]"},
-		"only image damaged": {func(w *fixture) { w.nameNodes[1].TxID, w.nameNodes[1].Damaged = 6, true },
+		"purged":              {func(w *fixture) { w.setCluster(7, "______ .3.") }, "gap: txids 4-6", "[0-3 7-9]"},
+		"purged, image ahead": {func(w *fixture) { w.setCluster(10, "______ .3.") }, "gap: txids 4-6", "[0-3]"},
+		"one node left":       {func(w *fixture) { w.Nodes[0].Down, w.Nodes[1].Down = true, true }, "only 1 of 3", "[0-9]"},
+		"one left, with a gap": {func(w *fixture) { w.setCluster(6, ".1. ___ .3.").Nodes[0].Down, w.Nodes[1].Down = true, true },
+			"failed: cannot continue", "[0-3]"},
+		"no NameNode":       {func(w *fixture) { clear(w.NameNodes[:]) }, "no NameNode can be queried", "[0-9]"},
+		"one image damaged": {func(w *fixture) { w.setCluster(6, ".1. .2.").NameNodes[0].Damaged = true }, "ok", "[0-6]"},
+		"only image damaged": {func(w *fixture) { w.NameNodes[1].TxID, w.NameNodes[1].Damaged = 6, true },
 			"failed: cannot save fsimage", "[0-9]"},
-		"formatted again":  {func(w *fixture) { w.nameNodes[0].BlockPoolID = "BP-2" }, "refused: NameNode a has a different namespace", "[0-3]"},
-		"upgraded":         {func(w *fixture) { w.nameNodes[1].TxID, w.nameNodes[1].CTime = 3, 1 }, "refused: NameNode b has cTime 1", "[0-3]"},
-		"one foreign node": {func(w *fixture) { w.nodes[0].foreign, w.nodes[0].segments[txids(1, 3)] = true, encodeSegment(1, "xxx") }, "ok", "[0-9]"},
-		"foreign nodes":    {func(w *fixture) { w.nodes[0].foreign, w.nodes[1].foreign = true, true }, "refused: the JournalNodes have a different", "[0-3]"},
+		"formatted again": {func(w *fixture) { w.NameNodes[0].BlockPoolID = "BP-2" },
+			"refused: NameNode a has a different namespace", "[0-3]"},
+		"upgraded": {func(w *fixture) { w.NameNodes[1].TxID, w.NameNodes[1].CTime = 3, 1 },
+			"refused: NameNode b has cTime 1", "[0-3]"},
+		"one foreign node": {func(w *fixture) {
+			w.Nodes[0].Foreign, w.Nodes[0].Segments[txids(1, 3)] = true, backuptest.EncodeSegment(1, "xxx")
+		}, "ok", "[0-9]"},
+		"foreign nodes": {func(w *fixture) { w.Nodes[0].Foreign, w.Nodes[1].Foreign = true, true },
+			"refused: the JournalNodes have a different", "[0-3]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newFixture(t)
@@ -70,8 +79,8 @@ func TestFirstSaveWithoutARoll(t *testing.T) {
 				if how == "running" {
 					w.shareSession()
 				}
-				for i := range w.nodes {
-					w.nodes[i].unlisted = how == "unlisted"
+				for i := range w.Nodes {
+					w.Nodes[i].Unlisted = how == "unlisted"
 				}
 				step := func(log, want string, last int64, images int) {
 					t.Helper()
@@ -84,12 +93,7 @@ func TestFirstSaveWithoutARoll(t *testing.T) {
 				step(".+", "ok", 1, 1)
 				step(".+", "ok", 1, 0)
 				step(".12+", "ok", 3, 0)
-				p, err := w.plan(fmt.Sprint(image + 2))
-				nodetest.Must(t, err)
-				nodetest.Must(t, p.Write(t.Context(), noProgress))
-				if p, err := w.plan("latest"); err != nil || p.Use != JournalKept {
-					t.Errorf("%+v, %v", p, err)
-				}
+				w.wantRestorable(storage.TxID(image + 2))
 				step(".12. .+", "ok", 5, 0)
 				step(".12. .3+", "ok", 6, 0)
 				step(".45. .67+", "refused: ", 6, 0)
@@ -131,7 +135,7 @@ func TestFirstImageIsSlow(t *testing.T) {
 		w.shareSession()
 		w.session.OpenTarget = func(context.Context) (*Target, error) { return w.Target, nil }
 		sent := make(chan struct{})
-		w.onRequest.Store(new(func(r *http.Request) {
+		w.OnRequest.Store(new(func(r *http.Request) {
 			if strings.HasSuffix(r.FormValue("storageInfo"), "CID-test") && r.URL.Path == "/imagetransfer" {
 				<-sent
 			}

@@ -34,11 +34,11 @@ type imageTransfer struct {
 
 	cleanUp func()
 	done    chan struct{} // closed once the fields below are set
-	entry   *entry
+	Entry   *Entry
 	errs    []error // one error for each failed attempt
 }
 
-const partialImagePrefix = "image" + partialMarker
+const partialImagePrefix = "image" + filestore.PartialMarker
 
 func (s *saver) hasNewImage(n *nameNode) bool {
 	newerThanSaved := s.lastImage == nil || n.imageTxID > s.lastImage.Last
@@ -59,8 +59,8 @@ func (s *saver) isUsefulImage(txid storage.TxID) bool {
 // in-progress segment directly follows it. It does nothing if a local NameNode directory contains an older image,
 // because only a first backup saves older images, and it needs a finalized segment to do so.
 func (s *saver) beginWithImage(ctx context.Context) error {
-	txid := s.nameNodes[0].imageTxID
-	if !s.hasInProgressSegmentAt(txid + 1) {
+	txid := s.live.nameNodes[0].imageTxID
+	if !s.live.HasInProgressSegmentAt(txid + 1) {
 		return nil
 	}
 	dirs := s.findNameDirs()
@@ -71,7 +71,7 @@ func (s *saver) beginWithImage(ctx context.Context) error {
 	if err := s.chain.store.MkdirAll(s.chain.dir); err != nil {
 		return err
 	}
-	s.lastSegment = &entry{First: txid, Last: txid, ContiguousFrom: txid + 1}
+	s.lastSegment = &Entry{First: txid, Last: txid, ContiguousFrom: txid + 1}
 	err := s.saveImages(ctx, true)
 	s.lastSegment = s.lastImage
 	return err
@@ -116,11 +116,11 @@ func (s *saver) startNextImage(ctx context.Context, continues bool) error {
 		}
 	}
 	var sources []imageSource
-	for _, n := range s.nameNodes {
+	for _, n := range s.live.nameNodes {
 		if !continues || n.layout == 0 || !s.isUsefulImage(n.imageTxID) {
 			continue
 		}
-		url := n.url + imageURLPath(n.imageTxID) + peers.StorageInfoParam(s.identity.storageInfo(n.layout))
+		url := n.url + imageURLPath(n.imageTxID) + peers.StorageInfoParam(s.live.identity.storageInfo(n.layout))
 		fetch := func(ctx context.Context, w io.Writer) error {
 			_, err := n.cluster.Fetcher().Fetch(ctx, url, w)
 			return err
@@ -171,19 +171,19 @@ func (s *saver) startTransfer(ctx context.Context, older bool, sources ...imageS
 		release()
 	}
 	s.transfer = transfer
-	template := entry{Identity: s.identity, ContiguousFrom: s.lastSegment.ContiguousFrom}
+	template := Entry{Identity: s.live.identity, ContiguousFrom: s.lastSegment.ContiguousFrom}
 	go transfer.run(ctx, dest, template, sources)
 	return nil
 }
 
-func (t *imageTransfer) run(ctx context.Context, c *chain, template entry, sources []imageSource) {
+func (t *imageTransfer) run(ctx context.Context, c *chain, template Entry, sources []imageSource) {
 	defer close(t.done)
 	for _, from := range sources {
 		e := template
 		e.Range = storage.Range{First: from.txid, Last: from.txid}
 		e.Layout = from.layout
 		e.Origin = &from.origin
-		file := path.Join(t.dir, e.fileName()+".zst")
+		file := path.Join(t.dir, e.FileName()+".zst")
 		digest := md5.New()
 		var fetchErr error
 		err := c.store.Mkdir(t.dir)
@@ -197,10 +197,10 @@ func (t *imageTransfer) run(ctx context.Context, c *chain, template entry, sourc
 		}
 		if err == nil {
 			e.MD5 = fmt.Sprintf("%x", digest.Sum(nil))
-			t.entry = &e
+			t.Entry = &e
 			return
 		}
-		t.errs = append(t.errs, fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err))
+		t.errs = append(t.errs, fmt.Errorf("cannot save %s in the backup: %w", e.FileName(), err))
 		if fetchErr == nil {
 			return // the target failed, so another source would not help
 		}
@@ -216,22 +216,22 @@ func (s *saver) finishTransfer(ctx context.Context, transfer *imageTransfer) err
 	defer transfer.cleanUp()
 	for i, err := range transfer.errs {
 		switch {
-		case transfer.entry == nil && transfer.isOlderImage:
+		case transfer.Entry == nil && transfer.isOlderImage:
 			s.reportSkipped("%v", err)
-		case transfer.entry == nil && i == len(transfer.errs)-1:
+		case transfer.Entry == nil && i == len(transfer.errs)-1:
 			return err
 		default:
 			s.notef("%v", err)
 		}
 	}
-	e := transfer.entry
+	e := transfer.Entry
 	if e == nil || e.ContiguousFrom != s.lastSegment.ContiguousFrom || !s.isUsefulImage(e.Last) {
 		return nil
 	}
 	if repaired, err := s.repairImage(e, transfer.dir); repaired || err != nil {
 		return err
 	}
-	head := cmp.Or(s.head, new(entry))
+	head := cmp.Or(s.head, new(Entry))
 	e.Format = entryFormat
 	e.Number = head.Number + 1
 	e.Saved = time.Now().UTC()
@@ -245,7 +245,7 @@ func (s *saver) finishTransfer(ctx context.Context, transfer *imageTransfer) err
 			return filestore.Refusef("another backup has just written entry %d of %s: run only one backup per target",
 				e.Number, s.chain.dir)
 		}
-		return fmt.Errorf("cannot save %s in the backup: %w", e.fileName(), err)
+		return fmt.Errorf("cannot save %s in the backup: %w", e.FileName(), err)
 	}
 	s.chain.heads.remember(s.chain.dir, e)
 	s.head = e

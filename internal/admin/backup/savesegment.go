@@ -37,11 +37,11 @@ func (s *saver) saveSegments(ctx context.Context, continues bool, progress func(
 	for i, r := range segments {
 		progress(i, len(segments))
 		err := s.saveSegment(ctx, r, continues)
-		coveredByImage := len(s.nameNodes) > 0 && s.nameNodes[0].imageTxID >= r.Last
+		coveredByImage := len(s.live.nameNodes) > 0 && s.live.nameNodes[0].imageTxID >= r.Last
 		switch {
 		case err == nil:
 			continues = true
-		case errors.Is(err, errNoCopy) && i < len(segments)-1 && coveredByImage:
+		case errors.Is(err, ErrNoCopy) && i < len(segments)-1 && coveredByImage:
 			// Skip the lost segment, since an image covers it. Saving the next segment reports the gap. Without such an
 			// image it is better to fail and wait for a repair.
 		default:
@@ -55,32 +55,32 @@ func (s *saver) saveSegments(ctx context.Context, continues bool, progress func(
 // segment. In that case nothing suggests that the cluster has diverged.
 func (s *saver) upToDate(segments []storage.Range) bool {
 	hasImageToSave := func(n *nameNode) bool { return s.hasNewImage(n) && s.isUsefulImage(n.imageTxID) }
-	if len(segments) > 0 || slices.ContainsFunc(s.nameNodes, hasImageToSave) {
+	if len(segments) > 0 || slices.ContainsFunc(s.live.nameNodes, hasImageToSave) {
 		return false
 	}
-	return s.quorum.Count(func(n admin.Node) bool { return n.Has(s.lastSegment.Range) }) > 0
+	return s.live.Quorum.Count(func(n admin.Node) bool { return n.Has(s.lastSegment.Range) }) > 0
 }
 
 // newSegments returns the committed, finalized segments that come after the last saved one.
 func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]storage.Range, error) {
-	next := max(s.quorum.First(), 1)
+	next := max(s.live.Quorum.First(), 1)
 	if s.lastSegment != nil {
 		next = s.lastSegment.Last + 1
-		s.probeSegment(ctx, s.lastSegment.First)
+		s.live.ProbeSegment(ctx, s.lastSegment.First)
 	}
-	s.probeSegmentsFrom(ctx, next)
-	for _, n := range s.nameNodes {
+	s.live.ProbeSegmentsFrom(ctx, next)
+	for _, n := range s.live.nameNodes {
 		if n.imageTxID >= next {
-			s.probeSegmentsFrom(ctx, n.imageTxID+1)
+			s.live.ProbeSegmentsFrom(ctx, n.imageTxID+1)
 		}
 	}
 	for _, d := range dirs {
 		for _, txid := range d.images {
-			s.probeSegmentsFrom(ctx, txid+1)
+			s.live.ProbeSegmentsFrom(ctx, txid+1)
 		}
 	}
-	committed := s.quorum.Committed()
-	segments := slices.DeleteFunc(s.quorum.Segments(), func(r storage.Range) bool {
+	committed := s.live.Quorum.Committed()
+	segments := slices.DeleteFunc(s.live.Quorum.Segments(), func(r storage.Range) bool {
 		return r.First < next || r.Last > committed
 	})
 	for _, r := range segments {
@@ -91,7 +91,7 @@ func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]storage.Ran
 	}
 	laterSegmentsKnown := func(n admin.Node) bool { return n.Listed || n.Segment >= next || hasSegmentFrom(n, next) }
 	hasLaterEdits := func(n admin.Node) bool { return n.Last >= next }
-	if s.quorum.Count(laterSegmentsKnown) == 0 && s.quorum.Count(hasLaterEdits) >= s.quorum.Majority() {
+	if s.live.Quorum.Count(laterSegmentsKnown) == 0 && s.live.Quorum.Count(hasLaterEdits) >= s.live.Quorum.Majority() {
 		s.problemf("no segment from txid %d on was found: "+
 			"Java JournalNodes list their segments only for a user who can read a JournalNode's keytab", next)
 	}
@@ -117,7 +117,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 		}
 		follows := s.lastSegment == nil || r.First == s.lastSegment.Last+1
 		leavesGap := s.lastSegment != nil && (!follows || !continues)
-		if leavesGap && (!s.majorityResponds() || len(s.nameNodes) == 0) {
+		if leavesGap && (!s.live.MajorityResponds() || len(s.live.nameNodes) == 0) {
 			return fmt.Errorf("cannot continue the backup after txid %d until a NameNode and a majority of the JournalNodes respond",
 				s.lastSegment.Last)
 		}
@@ -129,7 +129,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 				return err
 			}
 		}
-		e := &entry{Range: r, ContiguousFrom: r.First, Layout: layout}
+		e := &Entry{Range: r, ContiguousFrom: r.First, Layout: layout}
 		var gap string
 		switch {
 		case s.lastSegment == nil:
@@ -160,13 +160,13 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 	if d := s.localSegments[r]; d != nil {
 		return d.withSegment(r, save)
 	}
-	return s.forEachCopy(ctx, r, 1, func(_ admin.Node, c *admin.Copy) error {
+	return s.live.forEachCopy(ctx, r, 1, func(_ admin.Node, c *admin.Copy) error {
 		return save(c.SectionReader, c.Scan.LayoutVersion)
 	})
 }
 
 // recordSavedSegment updates the saver's state after segment e has been appended to the backup.
-func (s *saver) recordSavedSegment(e *entry) {
+func (s *saver) recordSavedSegment(e *Entry) {
 	s.lastSegment = e
 	s.segments = append(s.segments, e)
 	s.tailValid = false

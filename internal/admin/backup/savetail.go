@@ -1,14 +1,12 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
 	"os"
 
 	"gojn/internal/admin"
-	"gojn/storage"
 )
 
 // An inProgressSegment holds the part of the in-progress segment that has been read so far, in a temporary file.
@@ -17,14 +15,6 @@ type inProgressSegment struct {
 	file *os.File
 	// predecessorHash is the hash of the saved entry whose history this segment is known to continue.
 	predecessorHash string
-}
-
-func (s *saver) newInProgressSegment(first storage.TxID) (*inProgressSegment, error) {
-	file, err := admin.TempFile()
-	if err != nil {
-		return nil, err
-	}
-	return &inProgressSegment{Cluster: s.Cluster, First: first, Again: s.pollAgain, file: file}, nil
 }
 
 func (o *inProgressSegment) content() *io.SectionReader {
@@ -38,12 +28,12 @@ func (s *saver) readInProgressSegment(ctx context.Context) (err error) {
 		s.discardInProgressSegment()
 	}
 	if s.inProgress == nil {
-		if s.inProgress, err = s.newInProgressSegment(s.lastSegment.Last + 1); err != nil {
+		if s.inProgress, err = s.live.newInProgressSegment(s.lastSegment.Last + 1); err != nil {
 			return err
 		}
 	}
 	// Write at an explicit offset, so that a retry overwrites the remains of a failed write.
-	err = s.inProgress.Read(ctx, s.quorum, io.NewOffsetWriter(s.inProgress.file, s.inProgress.Size))
+	err = s.inProgress.Read(ctx, s.live.Quorum, io.NewOffsetWriter(s.inProgress.file, s.inProgress.Size))
 	if errors.Is(err, admin.ErrOtherHistory) {
 		// Start over, so that the whole segment can be compared with what is already saved.
 		s.discardInProgressSegment()
@@ -85,7 +75,7 @@ func (s *saver) saveTail(ctx context.Context, continues bool) error {
 	if err != nil {
 		return err
 	}
-	e := &entry{First: o.First, Last: o.Last, Layout: o.Layout, Latest: latest}
+	e := &Entry{First: o.First, Last: o.Last, Layout: o.Layout, Latest: latest}
 	if e.Last == s.tailLast { // these txids were saved before, but that copy is damaged
 		if err := s.chain.discard(s.chain.tailDir(e.Last)); err != nil {
 			return err
@@ -113,35 +103,10 @@ func (s *saver) checkExtendsTail(ctx context.Context, segment *io.SectionReader,
 	return err
 }
 
-func (s *saver) compareTail(ctx context.Context, e *entry) error {
-	checkPrefix := func(r io.Reader) error {
-		same, err := e.isPrefixOf(ctx, r)
-		if err == nil && !same {
-			return divergedErrorf("the JournalNodes' segment starting at txid %d differs from the backup in txids %v", e.First, e.Range)
-		}
-		return err
-	}
-	segments := s.quorum.Segments()
-	if at, found := searchSegments(segments, e.First); found {
-		return s.forEachCopy(ctx, segments[at], len(s.quorum.Nodes), func(_ admin.Node, c *admin.Copy) error {
-			return checkPrefix(c)
-		})
-	}
-	o, err := s.newInProgressSegment(e.First)
-	if err != nil {
-		return err
-	}
-	defer o.file.Close()
-	if err := o.Read(ctx, s.quorum, o.file); err != nil || o.Last < e.Last {
-		return cmp.Or(context.Cause(ctx), errNoCopy)
-	}
-	return checkPrefix(o.content())
-}
-
 // appendTailAsSegment appends the saved prefix of the in-progress segment to the chain as an ordinary segment. It is
 // used when the JournalNodes no longer have the complete segment.
 func (s *saver) appendTailAsSegment(ctx context.Context) error {
-	e := &entry{Range: s.tail.Range, ContiguousFrom: s.lastSegment.ContiguousFrom, Layout: s.tail.Layout, Latest: s.tail.Latest}
+	e := &Entry{Range: s.tail.Range, ContiguousFrom: s.lastSegment.ContiguousFrom, Layout: s.tail.Layout, Latest: s.tail.Latest}
 	if err := s.append(ctx, e, func(w io.Writer) error { return s.chain.unpackTail(ctx, s.tail, w) }); err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"time"
 
+	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/admin/owner"
 	"gojn/storage"
 )
@@ -16,9 +16,9 @@ import (
 // Edits gives other commands read access to the segments in a journal's backup. The Target must stay open while it is
 // in use.
 type Edits struct {
-	catalog  *catalog
+	catalog  *Catalog
 	segments []storage.Segment
-	entries  map[storage.Segment]*entry
+	entries  map[storage.Segment]*Entry
 	info     storage.StorageInfo
 }
 
@@ -28,14 +28,14 @@ func (t *Target) Edits(ctx context.Context, journal string) (*Edits, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Edits{catalog: c, entries: map[storage.Segment]*entry{}}
-	for _, e := range slices.Concat(c.runs...) {
+	r := &Edits{catalog: c, entries: map[storage.Segment]*Entry{}}
+	for _, e := range slices.Concat(c.Runs...) {
 		r.info = storage.StorageInfo{LayoutVersion: e.Layout, NamespaceID: e.ID, ClusterID: e.ClusterID, CTime: e.CTime}
-		if e.isImage() {
+		if e.IsImage() {
 			continue
 		}
 		s := e.Segment()
-		if e.isTail() { // the segment may be longer on the JournalNodes
+		if e.IsTail() { // the segment may be longer on the JournalNodes
 			s.InProgress = true
 			s.Name = storage.InProgressName(s.First)
 		}
@@ -57,13 +57,13 @@ func (r *Edits) Info() storage.StorageInfo { return r.info }
 func (r *Edits) Segments() []storage.Segment { return r.segments }
 
 // Problems describes the entries that are missing or corrupt.
-func (r *Edits) Problems() []string { return r.catalog.problems }
+func (r *Edits) Problems() []string { return r.catalog.Problems }
 
 // KeepReadable opens the segments of a local backup, so that Unpack still works after the process has given up root's
 // rights.
 func (r *Edits) KeepReadable() {
 	c := r.catalog
-	local, isLocal := c.store.(localStore)
+	local, isLocal := c.store.(filestore.Local)
 	if !isLocal {
 		return
 	}
@@ -71,12 +71,12 @@ func (r *Edits) KeepReadable() {
 	for _, s := range r.segments {
 		e := r.entries[s]
 		dir := c.entryDir(e.Number)
-		if e.isTail() {
+		if e.IsTail() {
 			dir = c.tailDir(e.Last)
 		}
-		names = append(names, path.Join(dir, e.fileName()+".zst"))
+		names = append(names, path.Join(dir, e.FileName()+".zst"))
 	}
-	c.store = localStore{owner.KeepFiles(local.fs, names)}
+	c.store = filestore.Local{FS: owner.KeepFiles(local.FS, names)}
 }
 
 // Unpack writes the content of segment s to w. The hash is checked at the end, so the output is valid only if Unpack
@@ -87,12 +87,4 @@ func (r *Edits) Unpack(ctx context.Context, s storage.Segment, w io.Writer) erro
 		return fmt.Errorf("%s: %w", s.Name, fs.ErrNotExist)
 	}
 	return r.catalog.unpack(ctx, e, w)
-}
-
-// ParseTime parses a time in any format that [ParsePoint] accepts, and reports whether it succeeded.
-func ParseTime(text string) (time.Time, bool) {
-	if p, err := ParsePoint(text); err == nil && p.time != nil {
-		return *p.time, true
-	}
-	return time.Time{}, false
 }

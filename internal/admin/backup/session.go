@@ -26,25 +26,6 @@ type Session struct {
 
 func (s *Session) isOneTime() bool { return s.OpenTarget == nil }
 
-// discoverVersionCached is like discoverVersion, but queries the NameNode only once per image. An image may remain
-// unsaved for many calls of Save, and the NameNode logs a warning for every query.
-func (s *saver) discoverVersionCached(ctx context.Context, n *nameNode) error {
-	if value, found := s.versions.Load(n.ID); found {
-		cached := value.(nameNode)
-		sameBlockPool := cached.identity.BlockPoolID == n.identity.BlockPoolID
-		if cached.imageTxID == n.imageTxID && sameBlockPool && cached.Release == n.Release {
-			n.identity = cached.identity
-			n.layout = cached.layout
-			return nil
-		}
-	}
-	if err := s.discoverVersion(ctx, n); err != nil {
-		return err
-	}
-	s.versions.Store(n.ID, *n)
-	return nil
-}
-
 // Close releases the session's temporary file and cancels its work in the background.
 func (s *Session) Close() {
 	s.readBack.stop()

@@ -18,12 +18,12 @@ import (
 	"gojn/storage"
 )
 
-// isTail reports whether e is a tail, the saved prefix of an in-progress segment.
+// IsTail reports whether e is a tail, the saved prefix of an in-progress segment.
 //
 // A tail has no entry number. Its directory is named after its last txid, and readers use the highest one. A single
 // rename therefore replaces the tail, and never with a shorter one. Its PreviousHash field is the hash of the last
 // entry for which canPrecedeTail is true.
-func (e *entry) isTail() bool { return e.Number == 0 }
+func (e *Entry) IsTail() bool { return e.Number == 0 }
 
 func (c *chain) tailsDir() string { return path.Join(c.dir, "tail") }
 
@@ -38,7 +38,7 @@ func (c *chain) listTails() (newest storage.TxID, all map[string]storage.TxID, e
 	}
 	all = make(map[string]storage.TxID)
 	for _, name := range names {
-		digits, _, isPartial := strings.Cut(name, partialMarker)
+		digits, _, isPartial := strings.Cut(name, filestore.PartialMarker)
 		if n, err := strconv.ParseInt(digits, 10, 64); err == nil && digits == path.Base(c.tailDir(storage.TxID(n))) {
 			all[name] = storage.TxID(n)
 			if !isPartial {
@@ -50,7 +50,7 @@ func (c *chain) listTails() (newest storage.TxID, all map[string]storage.TxID, e
 }
 
 // newestTail returns the newest tail if it ends after the given txid, and nil otherwise.
-func (c *chain) newestTail(beyond storage.TxID) (e *entry, err error) {
+func (c *chain) newestTail(beyond storage.TxID) (e *Entry, err error) {
 	tried := storage.TxID(-1)
 	for {
 		last, _, listErr := c.listTails()
@@ -60,10 +60,10 @@ func (c *chain) newestTail(beyond storage.TxID) (e *entry, err error) {
 		case last == tried: // retry only if a concurrent backup has replaced the tail
 			return nil, fmt.Errorf("cannot read the backup's in-progress segment up to txid %d: %s: %w", last, entryFile, err)
 		}
-		e = new(entry)
+		e = new(Entry)
 		tried = last
 		err = c.store.Read(path.Join(c.tailDir(last), entryFile), e.decode)
-		if err == nil && (!e.isTail() || e.isImage() || e.Last != last) {
+		if err == nil && (!e.IsTail() || e.IsImage() || e.Last != last) {
 			err = errors.New("the file is misplaced: it describes a different segment or an fsimage")
 		}
 		if err == nil {
@@ -74,7 +74,7 @@ func (c *chain) newestTail(beyond storage.TxID) (e *entry, err error) {
 
 // tailAfter returns the tail that follows segment, the last segment of the chain, or nil if there is none. A tail that
 // follows some other entry is an error, unless another process has extended the chain since it was listed.
-func (c *chain) tailAfter(segment *entry) (*entry, error) {
+func (c *chain) tailAfter(segment *Entry) (*Entry, error) {
 	e, err := c.newestTail(segment.Last)
 	if err != nil || e == nil || e.PreviousHash == segment.hash {
 		return e, err
@@ -89,7 +89,7 @@ func (c *chain) tailAfter(segment *entry) (*entry, error) {
 var errOrphanedTail = errors.New("the backup's entries in between are missing")
 
 // entriesSinceListing returns the entries that another process has appended since the chain was listed.
-func (c *chain) entriesSinceListing() (entries []*entry, err error) {
+func (c *chain) entriesSinceListing() (entries []*Entry, err error) {
 	for number := c.numbers[len(c.numbers)-1] + 1; ; number++ {
 		e, err := c.readEntry(number)
 		if isNotExist(err) {
@@ -103,15 +103,15 @@ func (c *chain) entriesSinceListing() (entries []*entry, err error) {
 
 // unpackTail writes the content of the tail e to w. If a concurrent backup has replaced e, unpackTail reads the same
 // bytes from the start of the replacement.
-func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
+func (c *chain) unpackTail(ctx context.Context, e *Entry, w io.Writer) error {
 	from := e
 	for {
 		dir := c.tailDir(from.Last)
 		began := false
-		if !from.isTail() {
+		if !from.IsTail() {
 			dir = c.entryDir(from.Number)
 		}
-		err := c.store.Read(path.Join(dir, from.fileName()+".zst"), func(r io.Reader) error {
+		err := c.store.Read(path.Join(dir, from.FileName()+".zst"), func(r io.Reader) error {
 			began = true
 			decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
 			if err != nil {
@@ -137,13 +137,13 @@ func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
 				err = findErr
 			}
 		}
-		return fmt.Errorf("cannot read the backup's in-progress segment: %s: %w", e.fileName(), err)
+		return fmt.Errorf("cannot read the backup's in-progress segment: %s: %w", e.FileName(), err)
 	}
 }
 
 // findTailReplacement returns the longer tail or the finalized segment that has replaced tail, or nil if there is none.
-func (c *chain) findTailReplacement(tail *entry) (*entry, error) {
-	if !tail.isTail() {
+func (c *chain) findTailReplacement(tail *Entry) (*Entry, error) {
+	if !tail.IsTail() {
 		return nil, nil
 	}
 	longer, err := c.newestTail(tail.Last)
@@ -155,7 +155,7 @@ func (c *chain) findTailReplacement(tail *entry) (*entry, error) {
 	}
 	grown, err := c.entriesSinceListing()
 	for _, e := range grown {
-		if !e.isImage() && e.First == tail.First {
+		if !e.IsImage() && e.First == tail.First {
 			return e, nil
 		}
 	}
@@ -163,7 +163,7 @@ func (c *chain) findTailReplacement(tail *entry) (*entry, error) {
 }
 
 // isPrefixOf reports whether r begins with the content of e.
-func (e *entry) isPrefixOf(ctx context.Context, r io.Reader) (bool, error) {
+func (e *Entry) isPrefixOf(ctx context.Context, r io.Reader) (bool, error) {
 	sum := newHashingWriter(ctx)
 	_, err := io.Copy(sum, io.LimitReader(r, e.Size))
 	return sum.hex() == e.SHA256, err
@@ -171,7 +171,7 @@ func (e *entry) isPrefixOf(ctx context.Context, r io.Reader) (bool, error) {
 
 // writeTail saves the content that fill writes as the tail that follows segment. The caller sets the range, layout and
 // latest timestamp of e, and writeTail sets the rest.
-func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.Writer) error) error {
+func (c *chain) writeTail(ctx context.Context, segment, e *Entry, fill func(io.Writer) error) error {
 	e.Format = entryFormat
 	e.Saved = time.Now().UTC()
 	e.Identity = segment.Identity
@@ -179,9 +179,9 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 	e.PreviousHash = segment.hash
 	err := c.store.Mkdir(c.tailsDir())
 	if err == nil {
-		err = createDirAtomically(c.store, c.tailDir(e.Last), func(tmp string) error {
+		err = filestore.CreateDirAtomically(c.store, c.tailDir(e.Last), func(tmp string) error {
 			compress := func(w io.Writer) error { return c.pack(ctx, e, w, fill) }
-			if err := c.store.Write(path.Join(tmp, e.fileName()+".zst"), compress); err != nil {
+			if err := c.store.Write(path.Join(tmp, e.FileName()+".zst"), compress); err != nil {
 				return err
 			}
 			return c.writeEntry(ctx, tmp, e)
@@ -197,10 +197,10 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 }
 
 // removeOldTails removes the tails that end at or before saved.Last, other than saved itself.
-func (c *chain) removeOldTails(saved *entry) error {
+func (c *chain) removeOldTails(saved *Entry) error {
 	_, all, err := c.listTails()
 	for name, last := range all {
-		isSaved := saved.isTail() && name == path.Base(c.tailDir(saved.Last))
+		isSaved := saved.IsTail() && name == path.Base(c.tailDir(saved.Last))
 		if last <= saved.Last && !isSaved {
 			err = cmp.Or(err, c.discard(path.Join(c.tailsDir(), name)))
 		}
@@ -211,8 +211,8 @@ func (c *chain) removeOldTails(saved *entry) error {
 // discard removes a directory that another process may be about to rename into place. It renames the directory first,
 // so that the other process either commits it intact or fails.
 func (c *chain) discard(dir string) error {
-	name, _, _ := strings.Cut(path.Base(dir), partialMarker)
-	aside := path.Join(path.Dir(dir), name+partialMarker+rand.Text()[:8])
+	name, _, _ := strings.Cut(path.Base(dir), filestore.PartialMarker)
+	aside := path.Join(path.Dir(dir), name+filestore.PartialMarker+rand.Text()[:8])
 	if err := c.store.RenameDir(dir, aside); isNotExist(err) {
 		return nil
 	} else if err != nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	st "gojn/storage/storagetest"
@@ -45,20 +46,22 @@ func TestSaveInProgressSegment(t *testing.T) {
 		change             func(*fixture)
 		want, spans, tails string
 	}{
-		"idle":             {func(*fixture) {}, "ok", "[0-6]", "6"},
-		"longer":           {func(w *fixture) { w.setCluster(0, ".1. .23c4+") }, "ok", "[0-8]", "8"},
-		"rolled":           {func(w *fixture) { w.setCluster(0, ".1. .23. .+") }, "ok", "[0-8]", "8"},
-		"finalized":        {func(w *fixture) { w.setCluster(0, ".1. .23") }, "ok", "[0-6]", ""},
-		"on one node only": {func(w *fixture) { w.nodes[0].open.Last, w.nodes[0].openContent = 7, encodeSegment(4, ".234") }, "ok", "[0-6]", "6"},
-		"one is down":      {func(w *fixture) { w.setCluster(0, ".1. .234+").nodes[0].down = true }, "ok", "[0-7]", "7"},
-		"no NameNode": {func(w *fixture) { clear(w.setCluster(0, ".1. .234+").nameNodes[:]) },
+		"idle":      {func(*fixture) {}, "ok", "[0-6]", "6"},
+		"longer":    {func(w *fixture) { w.setCluster(0, ".1. .23c4+") }, "ok", "[0-8]", "8"},
+		"rolled":    {func(w *fixture) { w.setCluster(0, ".1. .23. .+") }, "ok", "[0-8]", "8"},
+		"finalized": {func(w *fixture) { w.setCluster(0, ".1. .23") }, "ok", "[0-6]", ""},
+		"on one node only": {func(w *fixture) {
+			w.Nodes[0].Open.Last, w.Nodes[0].OpenContent = 7, backuptest.EncodeSegment(4, ".234")
+		}, "ok", "[0-6]", "6"},
+		"one is down": {func(w *fixture) { w.setCluster(0, ".1. .234+").Nodes[0].Down = true }, "ok", "[0-7]", "7"},
+		"no NameNode": {func(w *fixture) { clear(w.setCluster(0, ".1. .234+").NameNodes[:]) },
 			"no NameNode can be queried", "[0-7]", "7"},
 		"not listed": {func(w *fixture) {
-			for i := range w.setCluster(0, ".1. .23. .4+").nodes {
-				w.nodes[i].unlisted = true
+			for i := range w.setCluster(0, ".1. .23. .4+").Nodes {
+				w.Nodes[i].Unlisted = true
 			}
 		}, "ok", "[0-9]", "9"},
-		"an election has stopped": {func(w *fixture) { w.setCluster(0, ".1. .234+").nodes[0].fenced, w.nodes[1].fenced = true, true },
+		"an election has stopped": {func(w *fixture) { w.setCluster(0, ".1. .234+").Nodes[0].Fenced, w.Nodes[1].Fenced = true, true },
 			"txids 7-7 are not saved", "[0-6]", "6"},
 		"shorter": {func(w *fixture) { w.setCluster(0, ".1. .2+") }, "the journal ends before txid 6", "[0-6]", "6"},
 		"another open one": {func(w *fixture) { w.setCluster(0, ".1. .245+") },
@@ -91,12 +94,10 @@ func TestSaveInProgressSegment(t *testing.T) {
 // created the fixture from the log ".1. .23+".
 func TestTailFromEarlierVersion(t *testing.T) {
 	w := newFixture(t)
-	w.Target = &Target{store: localStore{vfs.OS()}, root: t.TempDir()}
+	w.Target = &Target{store: filestore.Local{FS: vfs.OS()}, root: t.TempDir()}
 	nodetest.Must(t, os.CopyFS(w.root, os.DirFS("testdata/0cdd994")))
 	w.wantSpans("[0-6]")
-	plan, err := w.plan("6")
-	nodetest.Must(t, err)
-	nodetest.Must(t, plan.Write(t.Context(), noProgress))
+	w.wantRestorable(6)
 	w.setCluster(0, ".1. .245+").wantSave("refused: the in-progress segment on the JournalNodes differs")
 	w.setCluster(0, ".1. .234. .5+").wantSave("ok")
 	w.wantSpans("[0-10]")
@@ -110,24 +111,20 @@ func TestSaveRefusesTailOfDivergedCluster(t *testing.T) {
 	w.wantSpans("[0-4]")
 }
 
-// TestTailIsReplacedDuringARestore: a restore writes the planned transactions even if a backup has replaced the tail
-// since the plan was made.
+// TestTailIsReplacedDuringARestore: a restore reads the planned transactions even if a backup has replaced the tail
+// since the catalog was loaded.
 func TestTailIsReplacedDuringARestore(t *testing.T) {
 	for _, later := range []string{".1. .23+", ".1. .234+", ".1. .234. .5+"} {
 		w := newFixture(t)
 		w.setCluster(0, ".1. .23+").wantSave("ok")
-		p, err := w.plan("6")
+		c, err := w.Catalog(t.Context(), "ns1")
 		nodetest.Must(t, err)
 		w.setCluster(0, later).wantSave("ok")
-		out := localStore{memfs.New()}
-		nodetest.Must(t, p.write(t.Context(), out, noProgress))
-		nodetest.Must(t, out.Read(p.Dir+"/current/"+txids(4, 6).Segment().Name, func(r io.Reader) error {
-			got, err := io.ReadAll(r)
-			if !bytes.Equal(got, encodeSegment(4, ".23")) {
-				t.Errorf("%s: other bytes", later)
-			}
-			return err
-		}))
+		var got bytes.Buffer
+		nodetest.Must(t, c.Unpack(t.Context(), c.EntriesToRestore(6)[2], &got))
+		if !bytes.Equal(got.Bytes(), backuptest.EncodeSegment(4, ".23")) {
+			t.Errorf("%s: other bytes", later)
+		}
 	}
 }
 
@@ -171,7 +168,7 @@ func TestSaveContinuesDuringImageTransfer(t *testing.T) {
 			}
 		}
 	}
-	w.onRequest.Store(&slow)
+	w.OnRequest.Store(&slow)
 	w.setCluster(3, ".1. .2+").wantSave("ok")
 	w.setCluster(3, ".1. .2. .3+").wantSave("ok")
 	w.wantSpans("[0-8]")
@@ -180,16 +177,16 @@ func TestSaveContinuesDuringImageTransfer(t *testing.T) {
 	if w.wantSave("ok"); w.saved.Images != 1 || *w.saved.Image != 3 {
 		t.Errorf("%+v", w.saved)
 	}
-	if p, err := w.plan("latest"); err != nil || p.Image != 3 || p.TxID != 8 || len(verify(t, w.Target).Problems) > 0 {
-		t.Errorf("%+v, %v", p, err)
+	if image, err := w.readToRestore(8); err != nil || image != 3 || len(verify(t, w.Target).Problems) > 0 {
+		t.Errorf("image %d, %v", image, err)
 	}
 }
 
 // addTailTo saves a tail with a transaction for each byte of content.
-func addTailTo(t *testing.T, c *chain, content string) (*entry, error) {
+func addTailTo(t *testing.T, c *chain, content string) (*Entry, error) {
 	t.Helper()
 	head := mustReadHead(t, c)
-	e := &entry{Range: txids(head.Last+1, head.Last+storage.TxID(len(content)))}
+	e := &Entry{Range: txids(head.Last+1, head.Last+storage.TxID(len(content)))}
 	return e, c.writeTail(t.Context(), head, e, fillFrom(strings.NewReader(content)))
 }
 
@@ -220,7 +217,7 @@ func TestReadTailAfterConcurrentAppend(t *testing.T) {
 	if e, err := c.tailAfter(mustReadHead(t, c)); e != nil || err != nil {
 		t.Errorf("the tail: %+v, %v", e, err)
 	}
-	if e, err := c.findTailReplacement(&entry{Range: txids(7, 8)}); err != nil || e == nil || e.Number != 3 {
+	if e, err := c.findTailReplacement(&Entry{Range: txids(7, 8)}); err != nil || e == nil || e.Number != 3 {
 		t.Errorf("the successor: %+v, %v", e, err)
 	}
 }
@@ -239,8 +236,8 @@ func TestUnpackTailFails(t *testing.T) {
 	}
 	_, err = addTailTo(t, c, "abc")
 	nodetest.Must(t, err)
-	fsys, failing := st.FailingAt(mem, "open", e.fileName()+".zst")
-	c.store, *failing = localStore{fsys}, true
+	fsys, failing := st.FailingAt(mem, "open", e.FileName()+".zst")
+	c.store, *failing = filestore.Local{FS: fsys}, true
 	if err := c.unpack(t.Context(), e, io.Discard); !errors.Is(err, syscall.EIO) {
 		t.Errorf("a file that cannot be opened: %v", err)
 	}

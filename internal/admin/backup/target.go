@@ -85,44 +85,15 @@ func (t *Target) isJournalDir() bool {
 	})
 }
 
-// partialMarker marks the temporary name of an incomplete file or directory. It is followed by a random suffix.
-const partialMarker = ".partial-"
-
-// createDirWithParents is like createDirAtomically, but first creates any missing parent directories.
-func createDirWithParents(s filestore.Store, dir string, fill func(tmp string) error) error {
-	if err := s.MkdirAll(path.Dir(dir)); err != nil {
-		return err
-	}
-	return createDirAtomically(s, dir, fill)
-}
-
-// createDirAtomically creates dir atomically: it calls fill to populate a temporary directory, which it then renames.
-// The parent must exist, so that a target that was unmounted or removed is not recreated.
-func createDirAtomically(s filestore.Store, dir string, fill func(tmp string) error) (err error) {
-	tmp := dir + partialMarker + rand.Text()[:8]
-	defer func() {
-		if err != nil {
-			_ = s.RemoveAll(tmp) // best effort: readers ignore temporary directories
-		}
-	}()
-	if err := s.Mkdir(tmp); err != nil {
-		return err
-	}
-	if err := fill(tmp); err != nil {
-		return err
-	}
-	return s.RenameDir(tmp, dir)
-}
-
 // probe checks that a file can be written below the existing directory dir, and read back.
 func probe(s filestore.Store, dir string) error {
 	const name = "probe"
-	tmp := path.Join(dir, name+partialMarker+rand.Text()[:8])
+	tmp := path.Join(dir, name+filestore.PartialMarker+rand.Text()[:8])
 	defer func() { _ = s.RemoveAll(tmp) }() // best effort: readers ignore temporary directories
 	if err := s.Mkdir(tmp); err != nil {
 		return err
 	}
-	if err := writeText(s, tmp, name, name); err != nil {
+	if err := filestore.WriteText(s, tmp, name, name); err != nil {
 		return err
 	}
 	err := s.Read(path.Join(tmp, name), func(r io.Reader) error { return fillFrom(r)(io.Discard) })
@@ -130,13 +101,6 @@ func probe(s filestore.Store, dir string) error {
 		return fmt.Errorf("a file was written, but cannot be read back: %w", err)
 	}
 	return nil
-}
-
-func writeText(s filestore.Store, dir, name, text string) error {
-	return s.Write(path.Join(dir, name), func(w io.Writer) error {
-		_, err := io.WriteString(w, text)
-		return err
-	})
 }
 
 func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -4,57 +4,17 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/hdfstest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
-
-// A failingFS makes a read operation fail whenever its fails function returns true.
-type failingFS struct {
-	vfs.FS
-	fails func() bool
-}
-
-type failingFile struct {
-	vfs.File
-	fails func() bool
-}
-
-func (f failingFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
-	if flag == os.O_RDONLY && f.fails() {
-		return nil, syscall.EACCES
-	}
-	file, err := f.FS.OpenFile(name, flag, perm)
-	return failingFile{file, f.fails}, err
-}
-
-func (f failingFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	if f.fails() {
-		return nil, syscall.ESTALE
-	}
-	return f.FS.ReadDir(name)
-}
-
-func (f failingFS) Stat(name string) (fs.FileInfo, error) {
-	if f.fails() {
-		return nil, syscall.ENOTCONN
-	}
-	return f.FS.Stat(name)
-}
-
-func (f failingFile) ReadAt(p []byte, at int64) (int, error) {
-	if f.fails() {
-		return 0, syscall.EIO
-	}
-	return f.File.ReadAt(p, at)
-}
 
 // TestReadErrorIsNotCorruption: no command reports an intact backup as corrupt, whichever read fails, once or
 // permanently.
@@ -64,13 +24,6 @@ func TestReadErrorIsNotCorruption(t *testing.T) {
 	for name, command := range map[string]func() ([]string, error){
 		"verify": func() ([]string, error) { c, err := w.Verify(t.Context(), "ns1", noProgress); return c.Problems, err },
 		"list":   func() ([]string, error) { l, err := w.List(t.Context(), "ns1"); return l.Problems, err },
-		"restore": func() ([]string, error) {
-			p, err := w.plan("latest")
-			if err != nil {
-				return nil, err
-			}
-			return slices.DeleteFunc(p.Warnings, func(text string) bool { return strings.Contains(text, "does not need") }), nil
-		},
 		"backup": func() ([]string, error) {
 			if got := w.save(); strings.Contains(got, "corrupt") {
 				return nil, errors.New(got)
@@ -81,7 +34,8 @@ func TestReadErrorIsNotCorruption(t *testing.T) {
 		for _, lasting := range []bool{false, true} {
 			for at, reads := 1, 1; at <= reads+1; at++ {
 				reads = 0
-				w.Target = memTarget(failingFS{w.mem, func() bool { reads++; return reads == at || lasting && reads > at }})
+				fails := func() bool { reads++; return reads == at || lasting && reads > at }
+				w.Target = memTarget(backuptest.FailingFS{FS: w.mem, Fails: fails})
 				if problems, err := command(); len(problems) > 0 || filestore.IsDamage(err) {
 					t.Errorf("%s, read %d: %q, %v", name, at, problems, err)
 				}
@@ -93,8 +47,10 @@ func TestReadErrorIsNotCorruption(t *testing.T) {
 type writeOnlyFS struct{ vfs.FS }
 
 func (f writeOnlyFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
-	file, err := f.FS.OpenFile(name, flag, perm)
-	return failingFile{file, func() bool { return strings.HasSuffix(name, ".zst") }}, err
+	if flag == os.O_RDONLY && strings.HasSuffix(name, ".zst") {
+		return nil, syscall.EIO
+	}
+	return f.FS.OpenFile(name, flag, perm)
 }
 
 // TestFirstEntryIsReadBack: a backup to a write-only target fails, whether it starts with a segment or an image, and

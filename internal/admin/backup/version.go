@@ -20,14 +20,14 @@ var storageInfoPattern = regexp.MustCompile(`has storage info (-\d+):(-?\d+):(\d
 // discoverVersion determines the NameNode's layout version, namespace ID, cluster ID and cTime. Over HTTP, a NameNode
 // reveals all of these only when it rejects a request with the wrong storage info (ImageServlet.validateRequest). It
 // logs each rejection as a warning, so discoverVersion is called only when there is a new image.
-func (s *saver) discoverVersion(ctx context.Context, n *nameNode) error {
+func (l *LiveCluster) discoverVersion(ctx context.Context, n *nameNode) error {
 	p, err := httpGet(ctx, n.cluster, n.timeout, n.url, imageURLPath(n.imageTxID)+"&storageInfo=journalnode-backup-asks-for-it")
 	if err != nil {
 		return err
 	}
 	m := p.message.Find(storageInfoPattern)
 	if m == nil {
-		return s.guessVersion(ctx, n)
+		return l.guessVersion(ctx, n)
 	}
 	layout, err1 := strconv.ParseInt(m[1], 10, 32)
 	id, err2 := strconv.ParseInt(m[2], 10, 32)
@@ -61,7 +61,7 @@ const maxLayoutsAhead = 12
 // guessVersion determines the storage info of a NameNode whose error responses have no text. The NameNode rejects an
 // image request with the wrong storage info, so a successful request confirms a guess. guessVersion tries the backup's
 // values first, and then those of the JournalNodes.
-func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
+func (l *LiveCluster) guessVersion(ctx context.Context, n *nameNode) error {
 	var failed error
 	tried := map[storage.StorageInfo]bool{}
 	confirms := func(v storage.StorageInfo) bool {
@@ -77,14 +77,14 @@ func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
 		failed = err
 		return false
 	}
-	if s.lastSegment != nil && confirms(s.identity.storageInfo(s.lastSegment.Layout)) {
+	if l.savedLayout != 0 && confirms(l.identity.storageInfo(l.savedLayout)) {
 		return nil
 	}
 	if p, err := httpGet(ctx, n.cluster, n.timeout, n.url, imageURLPath(n.imageTxID)); p.status != http.StatusOK {
 		return cmp.Or(err, fmt.Errorf("%s/imagetransfer returned HTTP %d %.60q: "+
 			"on a secure cluster run kinit as one of dfs.cluster.administrators", n.url, p.status, p.message))
 	}
-	q, err := s.Poll()
+	q, err := l.Poll()
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
 		if node.Error != "" || !node.Formatted {
 			continue
 		}
-		v, found := s.Cluster.VersionFromJMX(ctx, node, s.Journal.ID)
+		v, found := l.Cluster.VersionFromJMX(ctx, node, l.Journal.ID)
 		if !found {
 			continue
 		}
@@ -108,4 +108,23 @@ func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
 	return fmt.Errorf("cannot determine the NameNode's storage info (VERSION): %s/imagetransfer does not report it, "+
 		"and no matching storage info was found in the JournalNodes' /jmx",
 		n.url)
+}
+
+// discoverVersionCached is like discoverVersion, but queries the NameNode only once per image. An image may remain
+// unsaved for many calls of Save, and the NameNode logs a warning for every query.
+func (l *LiveCluster) discoverVersionCached(ctx context.Context, n *nameNode) error {
+	if value, found := l.versions.Load(n.ID); found {
+		cached := value.(nameNode)
+		sameBlockPool := cached.identity.BlockPoolID == n.identity.BlockPoolID
+		if cached.imageTxID == n.imageTxID && sameBlockPool && cached.Release == n.Release {
+			n.identity = cached.identity
+			n.layout = cached.layout
+			return nil
+		}
+	}
+	if err := l.discoverVersion(ctx, n); err != nil {
+		return err
+	}
+	l.versions.Store(n.ID, *n)
+	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 )
@@ -57,13 +58,13 @@ func TestDiscoverVersionWithoutErrorText(t *testing.T) {
 			}
 		}))
 		defer server.Close()
-		cluster := openCluster(t, "dfs.namenode.rpc-address", server.URL, "dfs.namenode.http-address", server.URL)
+		cluster := backuptest.OpenAdmin(t, "dfs.namenode.rpc-address", server.URL, "dfs.namenode.http-address", server.URL)
 		cluster.Settings.Security.Kerberos = true // prevents queries by RPC
 		node := admin.Node{URL: server.URL, Formatted: true}
-		s := &saver{Cluster: cluster, Journal: cluster.Journals[0],
+		live := &LiveCluster{Cluster: cluster, Journal: cluster.Journals[0],
 			Poll: func() (admin.Quorum, error) { return admin.Quorum{Nodes: []admin.Node{node}}, nil }}
 		n := &nameNode{cluster: cluster, url: server.URL, timeout: time.Minute}
-		err := s.discoverVersion(t.Context(), n)
+		err := live.discoverVersion(t.Context(), n)
 		if c.fails != "" {
 			if err == nil || !strings.Contains(err.Error(), c.fails) {
 				t.Errorf("%s: %v", c.name, err)
@@ -73,12 +74,12 @@ func TestDiscoverVersionWithoutErrorText(t *testing.T) {
 		if got := n.identity.storageInfo(n.layout); err != nil || got != want {
 			t.Errorf("%s: %v, %v", c.name, got, err)
 		}
-		if got, err := cluster.Namespace(t.Context(), node, s.Journal); err != nil || got != admin.NamespaceOf(want) {
+		if got, err := cluster.Namespace(t.Context(), node, live.Journal); err != nil || got != admin.NamespaceOf(want) {
 			t.Errorf("%s: the JournalNode has %v, %v", c.name, got, err)
 		}
-		s.identity, s.lastSegment = n.identity, &entry{Layout: n.layout}
+		live.identity, live.savedLayout = n.identity, n.layout
 		refusals.Store(0)
-		if nodetest.Must(t, s.discoverVersion(t.Context(), n)); refusals.Load() != 1 {
+		if nodetest.Must(t, live.discoverVersion(t.Context(), n)); refusals.Load() != 1 {
 			t.Errorf("%s: a later backup makes the NameNode log %d warnings", c.name, refusals.Load())
 		}
 	}

@@ -28,12 +28,12 @@ var riskySteps = regexp.MustCompile(`(?i)` + strings.Join([]string{
 var prohibition = regexp.MustCompile(`(?i)(do not|never|before you) ?$`)
 
 // advisers lists the code that may recommend a risky step: status, change-nodes, and the plans of restore.
-var advisers = []string{"internal/admin/remedy/", "internal/admin/change/", "internal/admin/backup/steps.go", "cmd/journalnode/restore.go"}
+var advisers = []string{"internal/admin/remedy/", "internal/admin/change/", "internal/admin/restore/steps.go", "cmd/journalnode/restore.go"}
 
 // mayNameRiskyStep maps each other file and text that riskySteps matches to the reason why that is no recommendation, or why it
 // cannot be reworded.
 var mayNameRiskyStep = map[string]string{
-	"internal/admin/backup/livejournal.go: move it aside":           "it describes the plan of restore",
+	"internal/admin/restore/livejournal.go: move it aside":          "it describes the plan of restore",
 	"internal/admin/backup/place.go: rm r":                          "a list of words that are probably not a backup's target",
 	"internal/admin/undo/decide.go: start it only after a NameNode": "it is a JournalNode that is started",
 	"packaging/systemd/gojn-switch: --accept-loss overrides":        "the description of that flag",

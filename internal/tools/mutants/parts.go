@@ -64,7 +64,7 @@ var parts = []part{
 	{dir: restart, testedIn: []string{restart, diagnose, remedy}},
 	{dir: remedy, testedIn: []string{remedy}},
 	{dir: change, testedIn: []string{change}},
-	{dir: backup, testedIn: []string{backup}},
+	{dir: backup, testedIn: []string{backup, "internal/admin/restore"}},
 	{dir: authorize, testedIn: []string{authorize, security}, statements: true, keepsCalls: true},
 	{dir: security, testedIn: []string{security, "internal/daemon"}, statements: true, keepsCalls: true},
 	{dir: ldapgroups, testedIn: []string{ldapgroups, security}, statements: true, keepsCalls: true},

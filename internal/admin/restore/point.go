@@ -1,4 +1,4 @@
-package backup
+package restore
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/admin/backup"
 	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/admin/editops"
 	"gojn/storage"
@@ -50,7 +51,7 @@ func ParsePoint(text string) (Point, error) {
 }
 
 // resolve returns the last txid that a restore to p includes, along with any warnings.
-func (c *catalog) resolve(ctx context.Context, p Point) (storage.TxID, []string, error) {
+func (c catalog) resolve(ctx context.Context, p Point) (storage.TxID, []string, error) {
 	switch {
 	case p.latest:
 		txid, err := c.resolveLatest()
@@ -61,26 +62,10 @@ func (c *catalog) resolve(ctx context.Context, p Point) (storage.TxID, []string,
 	return p.txid, nil, nil
 }
 
-// resolveLatest returns the last txid in the backup. It returns a refusal if later transactions may have been saved,
-// that is, if an entry after the last segment is missing or unreadable, or if the tail is unreadable or does not follow
-// that segment.
-func (c *catalog) resolveLatest() (storage.TxID, error) {
-	last := c.lastTxID()
-	next := c.start.number
-	missingAfterLastSegment := false
-	for _, e := range slices.Concat(c.runs...) {
-		if e.isTail() {
-			continue
-		}
-		if !e.isImage() {
-			missingAfterLastSegment = false
-		} else if e.Number > next {
-			missingAfterLastSegment = true
-		}
-		next = e.Number + 1
-	}
-	unreadableAtEnd := len(c.unreadable) > 0 && c.unreadable[len(c.unreadable)-1] >= next
-	if missingAfterLastSegment || c.tailErr != nil || unreadableAtEnd {
+// resolveLatest returns the last txid in the backup. It returns a refusal if later transactions may have been saved.
+func (c catalog) resolveLatest() (storage.TxID, error) {
+	last := c.LastTxID()
+	if c.MayHaveLaterEdits() {
 		why := fmt.Sprintf("backup entries that are missing or cannot be read may contain transactions after txid %d, "+
 			"so the latest txid is unknown", last)
 		return 0, c.refuseLatest(why)
@@ -88,10 +73,10 @@ func (c *catalog) resolveLatest() (storage.TxID, error) {
 	return last, nil
 }
 
-func (c *catalog) refuseLatest(why string) error {
+func (c catalog) refuseLatest(why string) error {
 	var instead string
-	if spans := c.spans(); len(spans) > 0 {
-		last := slices.MaxFunc(spans, func(a, b Span) int { return cmp.Compare(a.Last, b.Last) }).Last
+	if spans := c.Spans(); len(spans) > 0 {
+		last := slices.MaxFunc(spans, func(a, b backup.Span) int { return cmp.Compare(a.Last, b.Last) }).Last
 		instead = fmt.Sprintf(": to restore without the later transactions, use --to %d", last)
 	}
 	return filestore.Refusef("%s%s; %s", why, instead, c.describeRestorable())
@@ -104,11 +89,11 @@ func (c *catalog) refuseLatest(why string) error {
 //
 // txidAt returns a refusal if the backup does not cover both sides of the given time, or if an operation to be omitted
 // cannot be decoded and so could have any timestamp.
-func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []string, error) {
+func (c catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []string, error) {
 	text := at.Format(time.RFC3339Nano)
-	later := func(e *entry) bool { return e.Latest.After(at) }
-	for i, run := range c.runs {
-		if !slices.ContainsFunc(run, later) && i < len(c.runs)-1 {
+	later := func(e *backup.Entry) bool { return e.Latest.After(at) }
+	for i, run := range c.Runs {
+		if !slices.ContainsFunc(run, later) && i < len(c.Runs)-1 {
 			continue
 		}
 		b, err := c.findBoundary(ctx, run, at)
@@ -120,15 +105,15 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 				text, c.describeRestorable(), nameDirAdvice)
 		case b.firstAfter == 0 && len(b.examples) == 0:
 			return 0, nil, filestore.Refusef("the backup has no operation after %s, so it may be incomplete up to that time: "+
-				"run another backup, or use --to %d, the backup's last txid", text, c.lastTxID())
+				"run another backup, or use --to %d, the backup's last txid", text, c.LastTxID())
 		case b.firstAfter == 0 || b.anyUndecodable || b.lastBefore < 0:
 			offer := c.describeRestorable()
-			if c.entriesToRestore(b.first-1) == nil {
+			if c.EntriesToRestore(b.first-1) == nil {
 				offer += "; " + nameDirAdvice
 			}
 			return 0, nil, filestore.Refusef("these operations have no timestamp, and may be before or after %s: %s; "+
 				"specify the last txid to keep: %s; %s", text, b.describe(), b.describeChoices(), offer)
-		case !slices.ContainsFunc(run, func(e *entry) bool { return !e.isImage() && e.First <= b.lastBefore+1 }):
+		case !slices.ContainsFunc(run, func(e *backup.Entry) bool { return !e.IsImage() && e.First <= b.lastBefore+1 }):
 			// The txid comes from an image, and the segment after that image is missing.
 			return 0, nil, filestore.Refusef("the operations after txid %d are missing, and some may be earlier than %s; %s",
 				b.lastBefore, text, c.describeRestorable())
@@ -168,7 +153,7 @@ func (u untimedOps) describeChoices() string {
 	return fmt.Sprintf("between --to %d (keeps none of them) and --to %d (keeps all)", u.first-1, u.last)
 }
 
-func (c *catalog) findBoundary(ctx context.Context, run []*entry, at time.Time) (timeBoundary, error) {
+func (c catalog) findBoundary(ctx context.Context, run []*backup.Entry, at time.Time) (timeBoundary, error) {
 	b := timeBoundary{lastBefore: -1}
 	from := 0
 	for i, e := range run {
@@ -183,8 +168,8 @@ func (c *catalog) findBoundary(ctx context.Context, run []*entry, at time.Time) 
 		}
 	}
 	var decoded editops.Op
-	visit := func(o operation) bool {
-		err := decoded.Decode(o.layout, o.Op, o.Body(o.bytes))
+	visit := func(o backup.Operation) bool {
+		err := decoded.Decode(o.Layout, o.Op, o.Body(o.Bytes))
 		switch when, timed := decoded.Time(); {
 		case timed && when.After(at):
 			b.firstAfter = o.TxID
@@ -192,7 +177,7 @@ func (c *catalog) findBoundary(ctx context.Context, run []*entry, at time.Time) 
 		case timed:
 			b.lastBefore = o.TxID
 			b.untimedOps = untimedOps{}
-		case err != nil || !o.isSegmentMarker():
+		case err != nil || !o.IsSegmentMarker():
 			b.count++
 			b.first = cmp.Or(b.first, o.TxID)
 			b.last = o.TxID
@@ -205,11 +190,19 @@ func (c *catalog) findBoundary(ctx context.Context, run []*entry, at time.Time) 
 	}
 	for _, e := range run[from:] {
 		mayContainBoundary := e.Last > b.lastBefore || e.Latest.After(at)
-		if b.firstAfter == 0 && !e.isImage() && mayContainBoundary {
-			if err := c.walkSavedSegment(ctx, e, visit); err != nil {
+		if b.firstAfter == 0 && !e.IsImage() && mayContainBoundary {
+			if err := c.WalkSegment(ctx, e, visit); err != nil {
 				return b, err
 			}
 		}
 	}
 	return b, nil
+}
+
+// ParseTime parses a time in any format that [ParsePoint] accepts, and reports whether it succeeded.
+func ParseTime(text string) (time.Time, bool) {
+	if p, err := ParsePoint(text); err == nil && p.time != nil {
+		return *p.time, true
+	}
+	return time.Time{}, false
 }

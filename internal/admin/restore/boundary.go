@@ -1,4 +1,4 @@
-package backup
+package restore
 
 import (
 	"context"
@@ -6,17 +6,18 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/admin/backup"
 	"gojn/internal/admin/editops"
 	"gojn/storage"
 )
 
 // describeBoundary sets p.LastKept and p.FirstDropped, and warns if a restore to an earlier point ends with a delete.
 // Nothing in it can fail the restore.
-func (p *Plan) describeBoundary(ctx context.Context, c *catalog, to Point) {
-	var before, after []*entry
-	run := c.runs[slices.IndexFunc(c.runs, func(run []*entry) bool { return slices.Contains(run, p.entries[0]) })]
+func (p *Plan) describeBoundary(ctx context.Context, c catalog, to Point) {
+	var before, after []*backup.Entry
+	run := c.Runs[slices.IndexFunc(c.Runs, func(run []*backup.Entry) bool { return slices.Contains(run, p.entries[0]) })]
 	for _, e := range run {
-		if e.isImage() {
+		if e.IsImage() {
 			continue
 		}
 		if e.First <= p.TxID {
@@ -27,8 +28,8 @@ func (p *Plan) describeBoundary(ctx context.Context, c *catalog, to Point) {
 		}
 	}
 	slices.Reverse(before)
-	kept := c.findOperation(ctx, before, func(o operation) (matches, more bool) { return o.TxID <= p.TxID, o.TxID < p.TxID })
-	dropped := c.findOperation(ctx, after, func(o operation) (matches, more bool) { return o.TxID > p.TxID, o.TxID <= p.TxID })
+	kept := c.findOperation(ctx, before, func(o backup.Operation) (matches, more bool) { return o.TxID <= p.TxID, o.TxID < p.TxID })
+	dropped := c.findOperation(ctx, after, func(o backup.Operation) (matches, more bool) { return o.TxID > p.TxID, o.TxID <= p.TxID })
 	p.LastKept = kept.text
 	p.FirstDropped = dropped.text
 	if kept.name == "OP_DELETE" && !to.latest {
@@ -48,37 +49,39 @@ const maxBoundarySegments = 100
 
 // findOperation searches the segments in the given order, and returns the last match in the first segment that has one.
 // It skips the operations that only begin or end a segment. If it finds nothing, the result's text says why.
-func (c *catalog) findOperation(ctx context.Context, segments []*entry, test func(operation) (matches, more bool)) foundOperation {
+func (c catalog) findOperation(
+	ctx context.Context, segments []*backup.Entry, test func(backup.Operation) (matches, more bool),
+) foundOperation {
 	for i, e := range segments {
 		if i == maxBoundarySegments {
 			return foundOperation{text: fmt.Sprintf("none within %d segments", i)}
 		}
-		var match operation
-		err := c.walkSavedSegment(ctx, e, func(o operation) bool {
-			if o.isSegmentMarker() {
+		var match backup.Operation
+		err := c.WalkSegment(ctx, e, func(o backup.Operation) bool {
+			if o.IsSegmentMarker() {
 				return true
 			}
 			matches, more := test(o)
 			if matches {
-				match = operation{o.Frame, o.layout, append(match.bytes[:0], o.bytes...)}
+				match = backup.Operation{Frame: o.Frame, Layout: o.Layout, Bytes: append(match.Bytes[:0], o.Bytes...)}
 			}
 			return more
 		})
 		if err != nil {
 			return foundOperation{text: fmt.Sprintf("not known (%v)", err)}
 		}
-		if match.bytes != nil {
-			return foundOperation{match.TxID, editops.Name(match.Op), match.String()}
+		if match.Bytes != nil {
+			return foundOperation{match.TxID, editops.Name(match.Op), describeOperation(match)}
 		}
 	}
 	return foundOperation{text: "none in the backup"}
 }
 
-// String returns the beginning of the line that "edits dump" prints for the operation.
-func (o operation) String() string {
+// describeOperation returns the beginning of the line that "edits dump" prints for the operation.
+func describeOperation(o backup.Operation) string {
 	const maxLength = 500
 	var decoded editops.Op
-	_ = decoded.Decode(o.layout, o.Op, o.Body(o.bytes)) // After an error, the line shows the opcode and the length.
+	_ = decoded.Decode(o.Layout, o.Op, o.Body(o.Bytes)) // After an error, the line shows the opcode and the length.
 	line := strings.TrimSpace(string(decoded.Append(nil, editops.Text, int64(o.TxID))))
 	if len(line) > maxLength {
 		return strings.ToValidUTF8(line[:maxLength], "") + "..."

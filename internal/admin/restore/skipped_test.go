@@ -1,14 +1,16 @@
-package backup
+package restore
 
 import (
 	"fmt"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -83,21 +85,39 @@ func TestRestoreToTimeRefusesSkippedSegment(t *testing.T) {
 	w.setCluster(3, ".1. .2.").wantSave("ok")
 	w.setCluster(3, ".1. .2. .9.").wantSave("ok")
 	w.Target = memTarget(deniedFS{w.mem, regexp.MustCompile("03/entry.json"), syscall.EIO, new(int)})
-	c, err := w.loadCatalogUntil(t.Context(), "ns1", true, nil)
+	c, err := w.Catalog(t.Context(), "ns1")
 	nodetest.Must(t, err)
 	at, _ := ParseTime("1970-01-01T00:00:05Z")
-	c.runs[1][0].Saved = at
-	if txid, _, err := c.txidAt(t.Context(), at); err == nil {
+	c.Runs[1][0].Saved = at
+	if txid, _, err := (catalog{c}).txidAt(t.Context(), at); err == nil {
 		t.Errorf("txid %d", txid)
 	}
 }
 
 func TestRestoreGivesUpOnUnreachableTarget(t *testing.T) {
+	const maxTargetErrors = 20
 	w := newFixture(t)
 	w.setCluster(0, strings.Repeat(".1. ", 2*maxTargetErrors)).wantSave("ok")
 	tries := 0
 	w.Target = memTarget(deniedFS{w.mem, regexp.MustCompile(""), syscall.ETIMEDOUT, &tries})
 	if _, err := w.plan("latest"); err == nil || filestore.IsDamage(err) || tries != maxTargetErrors+1 {
 		t.Errorf("%v after %d tries", err, tries)
+	}
+}
+
+// TestReadErrorIsNotCorruption: a restore does not report an intact backup as corrupt, whichever read fails, once or permanently.
+func TestReadErrorIsNotCorruption(t *testing.T) {
+	w := newFixture(t).setCluster(0, ".1. .2. .3+")
+	w.wantSave("ok")
+	aboutNeededFile := func(warning string) bool { return !strings.Contains(warning, "does not need") }
+	for _, lasting := range []bool{false, true} {
+		for at, reads := 1, 1; at <= reads+1; at++ {
+			reads = 0
+			fails := func() bool { reads++; return reads == at || lasting && reads > at }
+			w.Target = memTarget(backuptest.FailingFS{FS: w.mem, Fails: fails})
+			if p, err := w.plan("latest"); filestore.IsDamage(err) || err == nil && slices.ContainsFunc(p.Warnings, aboutNeededFile) {
+				t.Errorf("read %d: %+v, %v", at, p, err)
+			}
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package backup
+package restore
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/admin/backup"
 	"gojn/internal/base/compat"
 	"gojn/internal/base/shell"
 )
@@ -56,7 +57,7 @@ func ParseDaemons(text string) ([]Daemon, error) {
 // A restoreScript generates the steps that the operator performs after a restore. They call the functions in
 // functions.sh.
 type restoreScript struct {
-	Origin
+	backup.Origin
 	journal     string
 	editsDir    string // the JournalNodes' edits directory, used if hdfs getconf fails
 	restoredDir string

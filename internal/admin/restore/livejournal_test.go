@@ -1,20 +1,24 @@
-package backup
+package restore
 
 import (
 	"errors"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
+	"gojn/internal/admin/backup"
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
 )
 
 // TestJournalUse: only a restore to "latest" keeps a journal that continues the backup, and it never replaces a journal
 // that may contain later edits of the same history.
 func TestJournalUse(t *testing.T) {
-	all := func(change func(*fakeNode)) func(*fixture) {
+	all := func(change func(*backuptest.JournalNode)) func(*fixture) {
 		return func(w *fixture) {
-			for i := range w.nodes {
-				change(&w.nodes[i])
+			for i := range w.Nodes {
+				change(&w.Nodes[i])
 			}
 		}
 	}
@@ -26,16 +30,20 @@ func TestJournalUse(t *testing.T) {
 		{"the same", ".1. .2. ..", nil, "8 kept", "[]"},
 		{"longer", ".1. .2. .. .3.", nil, "8 kept", "[]"},
 		{"purged up to the fsimage", "___ .2. .. .3.", nil, "8 kept", "[]"},
-		{"Java's without lists", ".1. .2. .. .3.", all(func(n *fakeNode) { n.unlisted = true }), "8 kept", "[]"},
-		{"one is down", ".1. .2. .. .3.", func(w *fixture) { w.nodes[0].down = true }, "8 kept", "[]"},
-		{"two are down", ".1. .2. .. .3.", func(w *fixture) { w.nodes[0].down, w.nodes[1].down = true, true }, "refused", "use --to 8"},
-		{"all are down", ".1. .2. .. .3.", all(func(n *fakeNode) { n.down = true }), "8 unknown", "jn0: down"},
+		{"Java's without lists", ".1. .2. .. .3.", all(func(n *backuptest.JournalNode) { n.Unlisted = true }), "8 kept", "[]"},
+		{"one is down", ".1. .2. .. .3.", func(w *fixture) { w.Nodes[0].Down = true }, "8 kept", "[]"},
+		{"two are down", ".1. .2. .. .3.", func(w *fixture) { w.Nodes[0].Down, w.Nodes[1].Down = true, true }, "refused", "use --to 8"},
+		{"all are down", ".1. .2. .. .3.", all(func(n *backuptest.JournalNode) { n.Down = true }), "8 unknown", "jn0: down"},
 		{"a gap after the backup", ".1. .2. .. ___ .4.", nil, "refused", "no node has txid 9"},
 		{"a gap after the fsimage", "___ ___ .. .3.", nil, "refused", "no node has txid 4"},
-		{"a gap, without lists", ".1. .2. .. ___ .4.", all(func(n *fakeNode) { n.unlisted = true }), "refused", "no node has txid 9"},
+		{"a gap, without lists", ".1. .2. .. ___ .4.", all(func(n *backuptest.JournalNode) { n.Unlisted = true }),
+			"refused", "no node has txid 9"},
 		{"another history", ".1. .7. .. .3.", nil, "8 replaced", "transactions in segment 4-6"},
-		{"another history on one", ".1. .2. .. .3.", func(w *fixture) { w.nodes[2].segments[txids(4, 6)] = encodeSegment(4, ".7.") }, "refused", "jn2"},
-		{"a different namespace", ".1. .2. ..", all(func(n *fakeNode) { n.foreign = true }), "8 replaced", "a different namespace"},
+		{"another history on one", ".1. .2. .. .3.",
+			func(w *fixture) { w.Nodes[2].Segments[txids(4, 6)] = backuptest.EncodeSegment(4, ".7.") },
+			"refused", "jn2"},
+		{"a different namespace", ".1. .2. ..", all(func(n *backuptest.JournalNode) { n.Foreign = true }),
+			"8 replaced", "a different namespace"},
 		{"shorter", ".1. .2.", nil, "8 replaced", "the journal ends at txid 6"},
 		{"empty", "", nil, "8 replaced", "namespace.]"},
 	} {
@@ -52,8 +60,8 @@ func TestJournalUse(t *testing.T) {
 }
 
 func TestJournalUse_NoSiteFiles(t *testing.T) {
-	none := func() (Source, error) { return Source{}, errors.New("no site files") }
-	p, err := twoImages(t).Plan(t.Context(), "ns1", Point{latest: true}, t.TempDir()+"/name", none, noProgress)
+	none := func() (backup.Source, error) { return backup.Source{}, errors.New("no site files") }
+	p, err := NewPlan(t.Context(), twoImages(t).Target, "ns1", Point{latest: true}, t.TempDir()+"/name", none, noProgress)
 	if err != nil || p.Use != JournalUnknown {
 		t.Errorf("%+v, %v", p, err)
 	}
@@ -77,17 +85,34 @@ func TestJournalUse_Tail(t *testing.T) {
 	} {
 		w := newFixture(t)
 		w.setCluster(0, ".1. .23+").wantSave("ok")
-		for i := range w.setCluster(0, tt.log).nodes {
-			w.nodes[i].fenced = tt.fenced
+		for i := range w.setCluster(0, tt.log).Nodes {
+			w.Nodes[i].Fenced = tt.fenced
 		}
 		w.wantPlan("latest", tt.prefix, tt.part)
 		p, err := w.plan("latest")
 		nodetest.Must(t, err)
 		nodetest.Must(t, p.Write(t.Context(), noProgress))
 		got, _ := os.ReadFile(p.Dir + "/current/" + txids(4, 6).Segment().Name)
-		if (string(got) == string(encodeSegment(4, ".23"))) == (p.Use == JournalKept) {
+		if (string(got) == string(backuptest.EncodeSegment(4, ".23"))) == (p.Use == JournalKept) {
 			t.Errorf("%q: the journal is %s, and the tail is %q", tt.log, p.Use, got)
 		}
 		w.wantPlan("1970-01-01T00:00:02Z", "5 replaced", "")
+	}
+}
+
+// TestJournalUse_WithoutARoll: a backup that consists of an image and an in-progress segment can be restored, and the journal is kept.
+func TestJournalUse_WithoutARoll(t *testing.T) {
+	for _, image := range []int64{0, 3} {
+		for _, unlisted := range []bool{false, true} {
+			w := newFixture(t)
+			for i := range w.Nodes {
+				w.Nodes[i].Unlisted = unlisted
+			}
+			w.setCluster(image, strings.Repeat("_", int(image))+" .12+").wantSave("ok")
+			p, err := w.plan(fmt.Sprint(image + 2))
+			nodetest.Must(t, err)
+			nodetest.Must(t, p.Write(t.Context(), noProgress))
+			w.wantPlan("latest", fmt.Sprint(image+3, " kept"), "")
+		}
 	}
 }

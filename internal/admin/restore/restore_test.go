@@ -1,4 +1,4 @@
-package backup
+package restore
 
 import (
 	"context"
@@ -10,6 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/admin/backup"
+	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs/memfs"
@@ -24,7 +27,7 @@ func TestWriteIsAtomic(t *testing.T) {
 		"seen_txid":                "8\n",
 		image:                      "image 7",
 		image + ".md5":             fmt.Sprintf("%x *%s\n", md5.Sum([]byte("image 7")), image),
-		txids(8, 8).Segment().Name: string(encodeSegment(8, "3")),
+		txids(8, 8).Segment().Name: string(backuptest.EncodeSegment(8, "3")),
 	}
 	wantWhole := func(disk *memfs.Mem) {
 		got := make(map[string]string)
@@ -38,12 +41,14 @@ func TestWriteIsAtomic(t *testing.T) {
 		}
 	}
 	mem := memfs.New()
-	nodetest.Must(t, p.write(t.Context(), localStore{memfs.Inject(mem, func(memfs.Op) error {
+	nodetest.Must(t, p.write(t.Context(), filestore.Local{FS: memfs.Inject(mem, func(memfs.Op) error {
 		if _, err := mem.Stat(p.Dir); err == nil {
 			wantWhole(mem)
 		}
 		return nil
-	})}, noProgress))
+	})},
+
+		noProgress))
 	wantWhole(mem.CrashClone(nil))
 }
 
@@ -81,11 +86,11 @@ func TestPlanChoosesImage(t *testing.T) {
 // TestOriginFallsBackOnlyToCompleteRecord: the steps are generated for another image's NameNode only if that image
 // records both the directories and the release.
 func TestOriginFallsBackOnlyToCompleteRecord(t *testing.T) {
-	chosen := &entry{Origin: &Origin{ID: "a", Dirs: []string{"/a"}}}
-	incomplete := &entry{Origin: &Origin{ID: "b"}}
-	complete := &entry{Origin: &Origin{ID: "c", Dirs: []string{"/c"}, Release: "3.4.2"}}
-	for first, want := range map[*entry]*entry{incomplete: chosen, complete: complete} {
-		c := catalog{runs: [][]*entry{{first, chosen}}}
+	chosen := &backup.Entry{Origin: &backup.Origin{ID: "a", Dirs: []string{"/a"}}}
+	incomplete := &backup.Entry{Origin: &backup.Origin{ID: "b"}}
+	complete := &backup.Entry{Origin: &backup.Origin{ID: "c", Dirs: []string{"/c"}, Release: "3.4.2"}}
+	for first, want := range map[*backup.Entry]*backup.Entry{incomplete: chosen, complete: complete} {
+		c := catalog{&backup.Catalog{Runs: [][]*backup.Entry{{first, chosen}}}}
 		if diff := cmp.Diff(*want.Origin, c.origin(chosen)); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}

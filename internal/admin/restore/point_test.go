@@ -1,4 +1,4 @@
-package backup
+package restore
 
 import (
 	"fmt"
@@ -100,7 +100,7 @@ func TestRestorePoints_LatestWithUnreadableEntry(t *testing.T) {
 func TestRestorePoints_LatestWithUnusableTail(t *testing.T) {
 	const tail = "tail/0000000000000000009"
 	for gone, want := range map[string]string{
-		tail + "/" + entryFile:                           "use --to 6",
+		tail + "/entry.json":                             "use --to 6",
 		tail + "/" + txids(7, 9).Segment().Name + ".zst": "use --to 6",
 		"0000000003": "use --to 3",
 	} {

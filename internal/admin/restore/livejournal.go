@@ -1,4 +1,4 @@
-package backup
+package restore
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup"
 	"gojn/internal/admin/backup/filestore"
 	"gojn/storage"
 )
@@ -24,24 +25,24 @@ const (
 
 // LiveJournalFunc is a function that returns the live journal of the cluster being restored, or an error that explains why the
 // journal cannot be queried.
-type LiveJournalFunc func() (Source, error)
+type LiveJournalFunc func() (backup.Source, error)
 
 // decideJournalUse queries the JournalNodes and decides whether a restore to the latest transaction keeps or replaces
 // their journal. It refuses the restore if neither is safe: the journal may contain edits that continue the backup, but
 // it has a gap, cannot be compared with the backup, differs between nodes, or is readable on too few of them.
-func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (use JournalUse, warning string, err error) {
-	s := &saver{Source: from, chain: c.chain, identity: p.Identity}
+func (p *Plan) decideJournalUse(ctx context.Context, c catalog, from backup.Source) (use JournalUse, warning string, err error) {
+	live := backup.NewLiveCluster(from, p.Identity)
 	var seen admin.Quorum
-	s.Poll = func() (admin.Quorum, error) {
+	live.Poll = func() (admin.Quorum, error) {
 		q, err := from.Poll()
-		seen = admin.Quorum{Nodes: slices.Clone(q.Nodes)} // copy, because pollJournalNodes clears the nodes that it excludes
+		seen = admin.Quorum{Nodes: slices.Clone(q.Nodes)} // copy, because PollJournalNodes clears the nodes that it excludes
 		return q, err
 	}
-	err = s.pollJournalNodes(ctx)
-	if !s.majorityResponds() {
+	err = live.PollJournalNodes(ctx)
+	if !live.MajorityResponds() {
 		// Try again: a Java JournalNode publishes a journal's metrics only once a request has made it open the journal,
 		// as the first poll may have done.
-		err = s.pollJournalNodes(ctx)
+		err = live.PollJournalNodes(ctx)
 	}
 	replace := func(why error) (JournalUse, string, error) {
 		warning := fmt.Sprintf("The journal cannot be used with this backup, so the restore commands move it aside: %v.", why)
@@ -62,26 +63,26 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 		return replace(err)
 	case err != nil:
 		return JournalUnknown, p.unknownJournalWarning(firstNodeError(seen, err)), nil
-	case !s.majorityResponds():
+	case !live.MajorityResponds():
 		return refuse("fewer than a majority of the nodes respond and have edits: " +
 			"start the others, or repair them (journalnode status)")
 	}
 
-	end, gap := s.findEndAndGap(ctx, p.Image+1, p.entries[1:])
-	proved, err := p.compareWithJournal(ctx, c, s)
+	end, gap := findEndAndGap(ctx, live, p.Image+1, p.entries[1:])
+	proved, err := p.compareWithJournal(ctx, c, live)
 	endUnknown := func(n admin.Node) bool { return !n.Listed && n.Last == 0 }
 	switch {
 	case filestore.Refused(err):
-		why := strings.TrimSuffix(err.Error(), "; "+newTargetAdvice)
-		if p.anyNodeMatchesBackup(ctx, c, s) {
+		why := strings.TrimSuffix(err.Error(), "; "+backup.NewTargetAdvice)
+		if p.anyNodeMatchesBackup(ctx, c, live) {
 			return refuse("the nodes differ from each other (run journalnode fsck): %s", why)
 		}
 		return replace(errors.New(why))
 	case err != nil:
 		return refuse("the journal cannot be compared with the backup: %v", err)
-	case !s.majorityResponds():
-		return refuse("its edits cannot be read from a majority of the nodes: %v", s.result.Notes)
-	case end < p.TxID && s.quorum.Count(endUnknown) == 0:
+	case !live.MajorityResponds():
+		return refuse("its edits cannot be read from a majority of the nodes: %v", live.Notes)
+	case end < p.TxID && live.Quorum.Count(endUnknown) == 0:
 		return replace(fmt.Errorf("the journal ends at txid %d, before the restore point", end))
 	case gap > 0:
 		return refuse("no node has txid %d, and a NameNode needs all edits after the fsimage at txid %d: "+
@@ -112,25 +113,25 @@ func firstNodeError(q admin.Quorum, err error) error {
 // findEndAndGap follows the live journal's segments from txid next onward, and returns the journal's last txid. The
 // result gap is the first txid that no JournalNode has although later ones exist, or 0 if there is no such txid. The
 // saved segments suggest where to probe on nodes that cannot list theirs.
-func (s *saver) findEndAndGap(ctx context.Context, next storage.TxID, saved []*entry) (end, gap storage.TxID) {
+func findEndAndGap(ctx context.Context, live *backup.LiveCluster, next storage.TxID, saved []*backup.Entry) (end, gap storage.TxID) {
 	for _, e := range saved {
-		s.probeSegment(ctx, e.First)
-		s.probeSegment(ctx, e.Last+1)
+		live.ProbeSegment(ctx, e.First)
+		live.ProbeSegment(ctx, e.Last+1)
 	}
-	s.probeSegmentsFrom(ctx, next)
-	for _, r := range s.quorum.Segments() {
+	live.ProbeSegmentsFrom(ctx, next)
+	for _, r := range live.Quorum.Segments() {
 		if r.First <= next {
 			next = max(next, r.Last+1)
-			s.probeSegmentsFrom(ctx, next)
+			live.ProbeSegmentsFrom(ctx, next)
 		}
 	}
-	for _, r := range s.quorum.Segments() { // repeat with the segments that probing has just found
+	for _, r := range live.Quorum.Segments() { // repeat with the segments that probing has just found
 		if r.First <= next {
 			next = max(next, r.Last+1)
 		}
 	}
 	var newest storage.TxID // first txid of the newest segment
-	for _, n := range s.quorum.Nodes {
+	for _, n := range live.Quorum.Nodes {
 		end = max(end, n.Last, n.Segment)
 		newest = max(newest, n.Segment)
 		if len(n.Segments) > 0 {
@@ -139,38 +140,34 @@ func (s *saver) findEndAndGap(ctx context.Context, next storage.TxID, saved []*e
 			newest = max(newest, last.First)
 		}
 	}
-	if newest > next || (end >= next && !s.hasInProgressSegmentAt(next)) {
+	if newest > next || (end >= next && !live.HasInProgressSegmentAt(next)) {
 		gap = next
 	}
 	return end, gap
 }
 
-func (s *saver) hasInProgressSegmentAt(first storage.TxID) bool {
-	return s.quorum.Count(func(n admin.Node) bool { return n.Segment == first }) > 0
-}
-
 // compareWithJournal compares the saved segments with the copies on all JournalNodes, and reports whether they are
-// proved to share a history. Like sameHistory, it works backward until a segment is conclusive. It returns a refusal if
+// proved to share a history. Like a backup, it works backward until a segment is conclusive. It returns a refusal if
 // a copy differs.
-func (p *Plan) compareWithJournal(ctx context.Context, c *catalog, s *saver) (proved bool, err error) {
+func (p *Plan) compareWithJournal(ctx context.Context, c catalog, live *backup.LiveCluster) (proved bool, err error) {
 	tailCompared := true
-	for _, run := range c.runs {
+	for _, run := range c.Runs {
 		if !slices.Contains(run, p.entries[0]) {
 			continue
 		}
 		for _, e := range slices.Backward(run) {
-			if e.isImage() {
+			if e.IsImage() {
 				continue
 			}
 			listsSegment := func(n admin.Node) bool { return n.Has(e.Range) }
-			err := s.compareSegment(ctx, e)
+			err := live.CompareSegment(ctx, e)
 			switch {
-			case errors.Is(err, errNoCopy) && e.isTail():
+			case errors.Is(err, backup.ErrNoCopy) && e.IsTail():
 				// This happens after an interrupted failover, when only a recovery can decide where the segment ends.
 				tailCompared = false
-			case errors.Is(err, errNoCopy) && e.Last > p.Image && s.quorum.Count(listsSegment) > 0:
+			case errors.Is(err, backup.ErrNoCopy) && e.Last > p.Image && live.Quorum.Count(listsSegment) > 0:
 				return false, err // every copy is corrupt
-			case errors.Is(err, errNoCopy):
+			case errors.Is(err, backup.ErrNoCopy):
 			case err != nil:
 				return false, err
 			case !e.Latest.IsZero() || e.First == 1:
@@ -183,10 +180,9 @@ func (p *Plan) compareWithJournal(ctx context.Context, c *catalog, s *saver) (pr
 
 // anyNodeMatchesBackup reports whether at least one JournalNode matches the backup's history and has reached its last
 // txid.
-func (p *Plan) anyNodeMatchesBackup(ctx context.Context, c *catalog, s *saver) bool {
-	return slices.ContainsFunc(s.quorum.Nodes, func(n admin.Node) bool {
-		one := &saver{Source: s.Source, chain: s.chain, identity: s.identity, quorum: admin.Quorum{Nodes: []admin.Node{n}}}
-		proved, _ := p.compareWithJournal(ctx, c, one)
+func (p *Plan) anyNodeMatchesBackup(ctx context.Context, c catalog, live *backup.LiveCluster) bool {
+	return slices.ContainsFunc(live.Quorum.Nodes, func(n admin.Node) bool {
+		proved, _ := p.compareWithJournal(ctx, c, live.OnlyNode(n))
 		return proved && n.Last >= p.TxID
 	})
 }
