@@ -89,6 +89,9 @@ func (n *Node) Inspect(j *Journal, start func(task func())) (done <-chan struct{
 // journal is idle.
 func (in *inspection) addTo(h *health.Journal, found *problems, s *journal.Snapshot, op string, now time.Time) {
 	h.Newest = damagedSegment(in.Newest)
+	if !h.Formatted { // The journal may have been formatted since the inspection.
+		h.MovedAside = in.MovedAside
+	}
 	if err := in.Denied; err != nil {
 		found.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct the file's owner or permissions", err)
 	}

@@ -16,6 +16,7 @@
 //	gojn.vote                                                       vote.go
 //	gojn.retired                                                    retired.go
 //	gojn.uncompared                                                 uncompared.go
+//	before-restore-TIME/                                            view.go
 //
 // A View reads a directory, Files changes it, and a Dir does both for the process that holds the directory's lock. startup.go completes or
 // undoes an operation that a crash interrupted. supersede.go decides between two files of one segment. A file or directory that holds

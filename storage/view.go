@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 
 	"gojn/storage/editlog"
@@ -136,4 +137,19 @@ func (v View) LooksEmpty(s Segment) bool {
 	defer func() { _ = f.Close() }()
 	scan, err := editlog.ScanSegment(f, min(info.Size(), diskBlock))
 	return err == nil && !scan.HasTxns()
+}
+
+// movedAsideName matches the name that the script of a restore gives to current/. Such names sort by time.
+var movedAsideName = regexp.MustCompile(`^before-restore-\d{8}-\d{6}$`)
+
+// MovedAside returns the name of the newest directory to which a restore has renamed current/. It returns "" if there is none, or
+// if the root cannot be listed. The directory remains after the restore has finished, until an operator deletes it.
+func (v View) MovedAside() string {
+	entries, _ := v.fs.ReadDir(v.root)
+	for _, entry := range slices.Backward(entries) {
+		if entry.IsDir() && movedAsideName.MatchString(entry.Name()) {
+			return entry.Name()
+		}
+	}
+	return ""
 }

@@ -23,6 +23,7 @@ func addClosedJournalScan(h *health.Journal, c inspect.ClosedJournal) {
 	h.DiskError = h.AddFault(fault.DiskFails, c.Disk)
 	if c.Gone {
 		h.Formatted = false
+		h.MovedAside = c.MovedAside
 		h.NotWriting = "the journal is no longer on the disk"
 	}
 	if err := cmp.Or(s.Problem, s.EpochErr, s.CommittedErr); err != nil {

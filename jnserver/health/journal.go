@@ -24,6 +24,9 @@ type Journal struct {
 	Unused bool `json:"unused,omitempty"`
 	// RetiredAt is the time at which an operator ran "journalnode retire" for this journal, or zero if a NameNode has called since.
 	RetiredAt time.Time `json:"retiredAt,omitzero"`
+	// MovedAside is set only if the journal is not formatted. It names the newest directory to which a restore has renamed
+	// current/. That restore may have finished long ago.
+	MovedAside string `json:"movedAside,omitempty"`
 	// Faults lists and classifies the problems that the error fields below describe.
 	Faults fault.List `json:"faults,omitempty"`
 	// OpenError explains why the journal or one of its metadata files could not be read.

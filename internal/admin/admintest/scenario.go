@@ -33,6 +33,7 @@ var shorthands = map[string]string{
 	"unformatted": "empty Formatted=false Votes=false Promised=0 Namespace=",
 	"silent":      "unformatted Reachable=false Listed=false Kind= Health= Writing=unknown Error=timeout",
 	"down":        "silent Error=refused ConnectionRefused=true",
+	"aside":       "unformatted Health.MovedAside=before-restore-20260131-110000",
 	"restricted":  "Kind=java Writer=0 Writing=unknown Error=403 Forbidden=true",
 	"restarted":   "Writing=no",
 	"finalized":   "Segment=0 Last=10 Writing=no",

@@ -25,6 +25,7 @@ import (
 	"gojn/internal/security/ssl"
 	"gojn/jnserver/peers"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // checkAddresses checks that the node can listen on its addresses, and would be reachable under its host names.
@@ -196,10 +197,15 @@ func (c *checker) checkJournalExists(ctx context.Context, s *subject, others *pe
 		_, err := others.JournalState(ctx, self, j)
 		has = err == nil
 	}
-	if has {
+	movedAside := storage.ViewOf(c.fsys, filepath.Join(c.settings.DirFor(j.Nameservice), j.ID)).MovedAside()
+	switch {
+	case has:
 		s.addf(Failed, "the JournalNode running here has this journal, but none of the configured edits directories contains it: "+
 			"run the check with that node's dfs.journalnode.edits.dir, which may be on its command line")
-	} else {
+	case movedAside != "":
+		s.addf(Warning, "a restore has moved the journal aside (%s): continue or undo the restore with its script. "+
+			"If that restore ended long ago, start the node, and run journalnode status", movedAside)
+	default:
 		s.addf(Warning, "this node does not have the journal: "+
 			"run journalnode join after starting the node, unless the cluster is new")
 	}

@@ -6,7 +6,7 @@
 //   - diagnosis.go has the result and the entry point, Journal.
 //   - nodes.go compares each node with the others.
 //   - rules.go has the ordered table of rules. The rules themselves are in format.go, editlog.go, lastedits.go, namenodes.go,
-//     failover.go, nodes.go, refusals.go and ownlist.go.
+//     failover.go, nodes.go, refusals.go, ownlist.go and restore.go.
 //   - notes.go reports facts that are not faults.
 //   - roll.go decides whether a NameNode may roll.
 //   - preconditions.go checks what allow-vote, allow-gap and fsck --repair must know about the NameNodes.

@@ -118,5 +118,5 @@ func (d Diagnosis) BlockingRecovery() []Node {
 // IsNew reports whether no node has the journal, and nothing shows that it has ever existed. All disks may still have been lost.
 func (d Diagnosis) IsNew() bool {
 	neverFormatted := func(n Node) bool { return n.HasFaultKind(fault.Unformatted) && !n.HasFaultKind(fault.Emptied) }
-	return d.Count(neverFormatted) == len(d.Nodes) && !d.WasUsed()
+	return d.Count(neverFormatted) == len(d.Nodes) && !d.WasUsed() && d.Count(Node.isMovedAside) == 0
 }

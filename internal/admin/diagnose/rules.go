@@ -15,6 +15,7 @@ type Cause string
 
 // The causes. The comments name the fields of Finding that are set.
 const (
+	MovedAside        Cause = "a restore has moved the journal aside" // Nodes
 	ListedTwice       Cause = "a node is listed twice"
 	UnknownHost       Cause = "the name of a node does not resolve"   // Nodes
 	Formatted         Cause = "the journal was formatted"             // Undo
@@ -89,6 +90,7 @@ type rule struct {
 // rules lists the rules in the order in which an operator should resolve their findings. The rule for UndependableNodes appears
 // twice, because some repairs must not hold up the NameNodes.
 var rules = []rule{
+	{cause: MovedAside, find: findMovedAside, unless: Diagnosis.IsInUse, endangers: true, severe: true},
 	{cause: UnknownHost, find: findUnknownHosts},
 	{cause: ListedTwice, find: findListedTwice, severe: true},
 	{cause: Formatted, find: findFormat, endangers: true, severe: true},

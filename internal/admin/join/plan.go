@@ -17,6 +17,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/owner"
+	"gojn/internal/admin/status"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/fault"
 	"gojn/jnserver/quorum"
@@ -83,6 +84,9 @@ func Plans(ctx context.Context, c *admin.Cluster) ([]*Plan, error) {
 
 // decide fills in the plan, or returns an error that explains why the node cannot join safely.
 func (p *Plan) decide(ctx context.Context) error {
+	if err := p.checkNoRestore(ctx); err != nil {
+		return err
+	}
 	others := slices.DeleteFunc(slices.Clone(p.quorum.Nodes), func(n admin.Node) bool { return n.Peer == p.self.Peer })
 	if err := checkOthers(others, p.quorum); err != nil {
 		return err
@@ -120,6 +124,31 @@ func (p *Plan) decide(ctx context.Context) error {
 	}
 	p.Next = nextStep(p.self, p.quorum.Nodes)
 	return nil
+}
+
+// checkNoRestore returns an error if a restore may be between its steps. A join would then bring the old journal back, or make
+// -initializeSharedEdits refuse. The local node may be stopped, so its directory is read directly.
+func (p *Plan) checkNoRestore(ctx context.Context) error {
+	local := storage.ViewOf(p.cluster.FS, p.Dir)
+	_, versionErr := local.ReadVersion()
+	name := ""
+	if errors.Is(versionErr, os.ErrNotExist) {
+		name = local.MovedAside()
+	}
+	for _, n := range p.quorum.Nodes {
+		if n.Health != nil {
+			name = max(name, n.Health.MovedAside)
+		}
+	}
+	if name == "" {
+		return nil
+	}
+	d, err := status.Diagnose(ctx, p.cluster, p.quorum.Journal)
+	if err != nil || d.IsInUse() {
+		return err
+	}
+	return fmt.Errorf("a restore has moved the journal aside (%s): continue or undo the restore with its script. "+
+		"If that restore ended long ago, start the node, and run 'journalnode status'", name)
 }
 
 // checkOthers returns an error unless the responding nodes have all surviving acknowledged edits and agree on the

@@ -87,6 +87,7 @@ const (
 	CopiedFiles     Section = "monitoring.md#voteerror"
 	NotFetched      Section = "monitoring.md#journalsegmentsmissing"
 	HighPromise     Section = quorum.PromiseSection
+	Restore         Section = "restore.md#the-commands"
 	StatusCommand   Section = "commands.md#status"
 )
 

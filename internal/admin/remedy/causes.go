@@ -38,6 +38,11 @@ type adviser struct {
 
 // Advise returns the advice for the first finding that can be resolved now. The advice is empty only if nothing is wrong.
 func Advise(d diagnose.Diagnosis, facts Facts) Advice {
+	if d.Has(diagnose.MovedAside) { // Any step, even the start of a node, could spoil the restore or its undo.
+		return Advice{Next: []Step{}}.thenAsk(Restore, "Do you want to continue the restore, or undo it? Do either with the restore's "+
+			"script, and do not format, join or start anything by hand. If that restore ended long ago, move each "+
+			"before-restore-* directory out of the nodes' edits directories, and run 'journalnode status' again.")
+	}
 	a := adviser{Diagnosis: d, Facts: facts}
 	retired := d.Select(func(n diagnose.Node) bool { return n.Health != nil && !n.Health.RetiredAt.IsZero() })
 	var advice Advice

@@ -215,8 +215,15 @@ func checkHosts(d diagnose.Diagnosis, advice Advice) string {
 
 var choosesNameNode = regexp.MustCompile(`(re)?start hadoop-hdfs-(namenode|zkfc)|haadmin`)
 
-// checkChoice checks rule 6. A standby that has missed a rollback is the exception: it is bootstrapped beside the writer.
+// checkChoice checks rule 6. A standby that has missed a rollback is the exception: it is bootstrapped beside the writer. During a
+// restore, only its script may act.
 func checkChoice(d diagnose.Diagnosis, advice Advice) string {
+	if d.Has(diagnose.MovedAside) {
+		if len(advice.Next) > 0 {
+			return "a step interferes with a restore"
+		}
+		return ""
+	}
 	if !d.EndangersEdits() || d.Has(diagnose.MissedRollback) {
 		return ""
 	}

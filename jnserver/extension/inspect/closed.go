@@ -26,10 +26,11 @@ type ClosedJournal struct {
 	Gone bool
 	// EndKnown is set if the journal's last txid could be determined. That txid is in Snapshot.Highest.
 	EndKnown bool
-	// Disk and Surplus have the same meaning as in Findings.
-	Disk    error
-	Surplus time.Time
-	Kept    []storage.KeptCopy
+	// Disk, Surplus and MovedAside have the same meaning as in Findings.
+	Disk       error
+	Surplus    time.Time
+	MovedAside string
+	Kept       []storage.KeptCopy
 
 	scanned fs.FileInfo // the in-progress file that scan describes
 	scan    editlog.Scan
@@ -41,7 +42,7 @@ func ReadClosed(view storage.View, before ClosedJournal, now time.Time) ClosedJo
 	fsys := view.FS()
 	files, err := view.Contents()
 	if err == nil && errors.Is(files.VersionErr, fs.ErrNotExist) && len(files.Segments) == 0 {
-		return ClosedJournal{Gone: true}
+		return ClosedJournal{Gone: true, MovedAside: view.MovedAside()}
 	}
 	if errors.Is(err, storage.ErrInterrupted) { // the original message suggests that a restart would be enough
 		err = errors.New(view.Root() +

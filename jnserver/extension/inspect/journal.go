@@ -27,6 +27,8 @@ type Findings struct {
 	Tried, Writable bool
 	// Denied is non-nil if the node lacks the permission to read a finalized segment.
 	Denied error
+	// MovedAside is the result of storage.View.MovedAside if the journal is not formatted.
+	MovedAside string
 }
 
 // A Trial controls whether Inspect may write a test file to find out if a disk has recovered from an error.
@@ -62,6 +64,9 @@ func (in *Inspector) Inspect(trial Trial, answered func()) (f Findings) {
 	asOf := in.disk.Now()
 	if seg, ok := firstSurplus(in.journal.Published().Segments); ok {
 		f.Surplus, _ = in.disk.Modified(seg) // the segment may just have been purged
+	}
+	if !in.journal.Published().Formatted() {
+		f.MovedAside = in.disk.Data().MovedAside()
 	}
 	answered()
 	f.Denied = in.permissions.next(in.disk, in.journal.Published().Segments)
