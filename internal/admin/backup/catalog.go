@@ -90,6 +90,9 @@ func (c *Catalog) load(ctx context.Context, isLast func(*Entry) bool) error {
 	if err := c.checkStart(); err != nil && !c.tolerateReadError(err) {
 		return err
 	}
+	if c.rebuilt != "" {
+		c.Problems = append(c.Problems, "a repair of the backup is not finished: run a backup")
+	}
 	prev := new(Entry)
 	next := c.start.number
 	for _, number := range c.numbers {
@@ -229,7 +232,8 @@ func (c *Catalog) LastTxID() (txid storage.TxID) {
 }
 
 // MayHaveLaterEdits reports whether transactions after LastTxID may have been saved, that is, whether an entry after the
-// last segment is missing or unreadable, or the tail is unreadable or does not follow that segment.
+// last segment is missing or unreadable, the tail is unreadable or does not follow that segment, or entries are being
+// replaced.
 func (c *Catalog) MayHaveLaterEdits() bool {
 	next := c.start.number
 	missingAfterLastSegment := false
@@ -245,7 +249,7 @@ func (c *Catalog) MayHaveLaterEdits() bool {
 		next = e.Number + 1
 	}
 	unreadableAtEnd := len(c.unreadable) > 0 && c.unreadable[len(c.unreadable)-1] >= next
-	return missingAfterLastSegment || c.tailErr != nil || unreadableAtEnd
+	return missingAfterLastSegment || c.tailErr != nil || unreadableAtEnd || c.rebuilt != ""
 }
 
 // EntriesToRestore returns the newest image from which txid can be restored, followed by the segments up to txid. It

@@ -27,9 +27,12 @@ type chain struct {
 	numbers  []int          // entry numbers from start onward, in ascending order
 	pruned   []string       // directories that precede start and have not been removed yet
 	partials map[string]int // maps the directory of each incomplete entry to its number
-	setAside int            // how many entries rewind has renamed
+	setAside []string       // the directories that rewind has removed from the chain
 	heads    *knownHeads
 	encoder  *zstd.Encoder
+
+	rebuilt         string   // the directory with entries that rewind has written and that are not all installed yet, or ""
+	partialRebuilds []string // incomplete directories of that kind
 }
 
 func (t *Target) openChain(journal string) (*chain, error) {
@@ -51,12 +54,18 @@ func (c *chain) scanDir() error {
 	c.numbers = nil
 	c.pruned = nil
 	c.partials = make(map[string]int)
-	c.setAside = 0
+	c.setAside = nil
+	c.rebuilt = ""
+	c.partialRebuilds = nil
 	for _, name := range names {
 		base, _, isPartial := strings.Cut(name, filestore.PartialMarker)
 		base, _, isSetAside := strings.Cut(base, setAsideMarker)
 		n, _ := strconv.Atoi(base)
 		switch {
+		case rebuiltName.MatchString(base) && isPartial:
+			c.partialRebuilds = append(c.partialRebuilds, name)
+		case rebuiltName.MatchString(name):
+			c.rebuilt = name
 		case n <= 0 || base != path.Base(c.entryDir(n)):
 			if s, ok := parseStart(base); ok && s.number <= c.start.number && name != c.start.name() {
 				c.pruned = append(c.pruned, name)
@@ -66,7 +75,7 @@ func (c *chain) scanDir() error {
 		case n < c.start.number:
 			c.pruned = append(c.pruned, name)
 		case isSetAside:
-			c.setAside++
+			c.setAside = append(c.setAside, name)
 		default:
 			c.numbers = append(c.numbers, n)
 		}
@@ -132,11 +141,14 @@ func brokenLinkError(e *Entry) error {
 }
 
 // append saves the content that fill writes as the entry after head, or as the first entry if head is nil. It sets the
-// format, number, save time, sizes and hashes of e.
+// format, number, sizes and hashes of e, and its save time unless it has one.
 func (c *chain) append(ctx context.Context, head, e *Entry, fill func(io.Writer) error) error {
 	e.Format = entryFormat
 	e.Number = 1
-	e.Saved = time.Now().UTC()
+	e.PreviousHash = ""
+	if e.Saved.IsZero() {
+		e.Saved = time.Now().UTC()
+	}
 	create := filestore.CreateDirWithParents
 	if head != nil {
 		e.Number = head.Number + 1
@@ -230,18 +242,25 @@ func (c *chain) unpack(ctx context.Context, e *Entry, w io.Writer) error {
 }
 
 func (c *chain) unpackFrom(ctx context.Context, dir string, e *Entry, w io.Writer) error {
+	return c.decompress(dir, e, func(content io.Reader) error {
+		sum := newHashingWriter(ctx)
+		_, err := io.Copy(io.MultiWriter(sum, w), io.LimitReader(content, e.Size+1))
+		if err == nil && sum.hex() != e.SHA256 {
+			err = errors.New("the file is corrupt: its hash does not match")
+		}
+		return err
+	})
+}
+
+// decompress calls use with the uncompressed content of the data file of e in dir. It does not check the hash.
+func (c *chain) decompress(dir string, e *Entry, use func(content io.Reader) error) error {
 	return c.store.Read(path.Join(dir, e.FileName()+".zst"), func(r io.Reader) error {
 		decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
 		if err != nil {
 			return err
 		}
 		defer decoder.Close()
-		sum := newHashingWriter(ctx)
-		_, err = io.Copy(io.MultiWriter(sum, w), io.LimitReader(decoder, e.Size+1))
-		if err == nil && sum.hex() != e.SHA256 {
-			err = errors.New("the file is corrupt: its hash does not match")
-		}
-		return err
+		return use(decoder)
 	})
 }
 

@@ -36,7 +36,8 @@
 //	session.go      the state that lasts from one Save to the next
 //	repair.go       loading, checking and repairing the newest entries
 //	readback.go     reading back the files that a restore of the latest transaction needs
-//	rewind.go       setting entries aside, to save them again
+//	rewind.go       replacing the entries from a damaged entry.json on
+//	rebuild.go      writing their replacements, from the JournalNodes and the old entries
 //	namedir.go      reading older fsimages from local NameNode directories
 //	metrics.go      the metrics file for Prometheus
 //

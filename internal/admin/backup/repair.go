@@ -18,6 +18,9 @@ func (s *saver) loadLatestEntries(ctx context.Context, t *Target) (err error) {
 	if s.chain, err = t.openChain(s.result.Journal); err != nil {
 		return err
 	}
+	if err := s.chain.finishRewind(); err != nil {
+		return err
+	}
 	s.readBack.collect()
 	s.head, err = s.chain.readHead()
 	if filestore.IsDamage(err) && len(s.chain.numbers) > 0 {

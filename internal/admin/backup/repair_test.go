@@ -40,7 +40,6 @@ func TestSaveRepairsNeededFiles(t *testing.T) {
 		"the same, after a purge":          {path.Dir(image) + "/entry.json", 3, "___ ___ ___ .4+", damaged},
 		"the newest entry":                 {path.Dir(third) + "/entry.json", 3, log, "ok"},
 		"the newest entry, after a purge":  {path.Dir(third) + "/entry.json", 3, "___ ___ ___ .4+", "failed: cannot read the backup's newest"},
-		"the image's, with a later one":    {path.Dir(image) + "/entry.json", 6, log, "ok"},
 	} {
 		for _, how := range []string{"gone", "cut", "changed"} {
 			t.Run(name+" is "+how, func(t *testing.T) {

@@ -44,8 +44,8 @@ func TestLostEntriesAreSavedAgain(t *testing.T) {
 				t.Errorf("from entry %d on: %v, %q", from, c.Spans, c.Problems)
 			}
 		}
-		if c, err := w.openChain("ns1"); err != nil || c.setAside != 2*(5-from) {
-			t.Errorf("from entry %d on: %d entries are set aside: %v", from, c.setAside, err)
+		if c, err := w.openChain("ns1"); err != nil || len(c.setAside) != 2*(5-from) {
+			t.Errorf("from entry %d on: %d entries are set aside: %v", from, len(c.setAside), err)
 		}
 	}
 }

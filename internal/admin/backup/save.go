@@ -58,6 +58,7 @@ type saver struct {
 	ownNamespace         bool                       // set if the target is in the namespace that is being backed up
 	segments             []*Entry                   // the segments that a restore of the latest transaction may need
 	damagedFrom          int                        // the lowest number of a needed entry whose entry.json is damaged, or 0
+	rewoundAt            int                        // damagedFrom before the last rewind, or 0
 	damaged              []*Entry                   // entries near the end of the chain whose files are missing or corrupt
 	minImageTxID         storage.TxID               // older images are useless, because edits after them are lost
 	localSegments        map[storage.Range]*nameDir // local directories with segments that the JournalNodes have purged
@@ -140,11 +141,15 @@ func (s *saver) problemf(format string, args ...any) {
 
 func (s *saver) run(ctx context.Context, t *Target, progress func(done, total int)) error {
 	err := s.loadLatestEntries(ctx, t)
-	if s.damagedFrom > 0 && (err == nil || filestore.IsDamage(err)) {
+	// A target that damages whatever is written must not cause one rewind after another.
+	newDamage := s.damagedFrom > 0 && (s.rewoundAt == 0 || s.damagedFrom < s.rewoundAt)
+	if newDamage && (err == nil || filestore.IsDamage(err)) {
 		if rewound, failed := s.rewind(ctx, t); failed != nil {
 			return failed
 		} else if rewound {
+			rewoundAt := s.damagedFrom
 			*s = *newSaver(s.Source, s.result, s.live.Notes)
+			s.rewoundAt = rewoundAt
 			return s.run(ctx, t, progress)
 		}
 	}

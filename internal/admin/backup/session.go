@@ -16,6 +16,7 @@ type Session struct {
 	ImageWait time.Duration
 
 	readBack        readBack
+	postponed       postponedRewind
 	inProgress      *inProgressSegment
 	transfer        *imageTransfer
 	olderImages     [][]imageSource  // sources of each older local image still to be saved, by ascending txid
