@@ -26,7 +26,7 @@ journalnode restore --dry-run [--journal NAME]... [--json] TARGET
 
 The first form writes the new NameNode directory DIR from the backup TARGET, and beside it a script that can rehearse the restore or
 carry it out. It does not change the cluster. With --to latest the script keeps a journal that continues the backup; otherwise it moves the
-journal aside.
+journal aside. The NameNode on this host gets DIR; on another host, choose one with -D dfs.ha.namenode.id=ID.
 
 The second form reads the whole backup and lists what can be restored. The exit code is 1 if the backup is corrupt or has a gap or if the
 command refuses, and 2 after an error.`,
@@ -163,9 +163,15 @@ func printRestoreSteps(t *tool, plan *restore.Plan, verb string) {
 	linef("If a cluster manager runs the daemons, put --managed before the step's number.")
 	linef("")
 	linef(" 0. Copy the script to your working directory on each host below.")
-	for i, step := range plan.Steps {
-		linef("%2d. On %s: bash %s %[1]d  # %[4]s", i+1, step.Where, shell.Quote(filepath.Base(plan.Script)), step.What)
+	script := shell.Quote(filepath.Base(plan.Script))
+	for _, step := range plan.Steps {
+		linef("%2s. On %s: bash %s %[1]s  # %[4]s", step.Name, step.Where, script, step.What)
 	}
+	linef("")
+	if len(plan.UndoSteps) > 0 {
+		linef("Until a DataNode has started, 'bash %s undo' lists the steps that undo the restore.", script)
+	}
+	linef("The playbook restore.yml runs the steps on all hosts.")
 }
 
 func confirmRestore(t *tool, dir string) bool {

@@ -55,6 +55,11 @@ func requireSecondMkdirUndone(o *operator.Operator) {
 	o.Acknowledged = append(o.Acknowledged, "/undone")
 }
 
+// stepThat returns the index of the first step whose description contains text.
+func stepThat(steps []restore.Step, text string) int {
+	return slices.IndexFunc(steps, func(s restore.Step) bool { return strings.Contains(s.What, text) })
+}
+
 // TestRestore_Steps: on each release, the printed steps restore a mixed quorum to an earlier state, and move each old
 // journal and name directory aside. They work from the host of either NameNode, and can be repeated.
 func TestRestore_Steps(t *testing.T) {
@@ -68,20 +73,19 @@ func TestRestore_Steps(t *testing.T) {
 			flags += " --systemd all"
 		}
 		steps := operator.ParseRestoreSteps(o.RunRestore("saved", flags))
-		if !strings.HasPrefix(steps[0].Where, o.RestoreOn.ID) {
-			t.Errorf("the first step is for %s", steps[0].Where)
+		if install := steps[stepThat(steps, "install the restored")]; !strings.HasPrefix(install.Where, o.RestoreOn.ID) {
+			t.Errorf("the directory is installed on %s", install.Where)
 		}
 		if site.Install.Release.Version == hadoop.Hadoop342.Version {
 			o.Cite("restore.md#the-commands")
 			// The first attempt ends before the DataNode starts, since a repeated step would not stop it again.
-			fileCheck := slices.IndexFunc(steps, func(s restore.Step) bool { return strings.HasPrefix(s.What, "CHECK THAT") })
-			o.FollowRestore(steps[:fileCheck+1])
+			o.FollowRestore(steps[:stepThat(steps, "CHECK THAT")+1])
 		}
 		o.FollowRestore(steps)
 		requireSecondMkdirUndone(o)
 		for _, n := range o.NameNodes {
-			stop := steps[slices.IndexFunc(steps, func(s restore.Step) bool { return s.Where == "each NameNode" })]
-			if output := o.Paste(n.RPC, stop.Commands[0]); !strings.Contains(output, "Nothing was changed") || !n.Running() {
+			stop := steps[stepThat(steps, "stop the ZKFC")]
+			if output := o.Paste(n.RPC, stop.Commands[0]); !strings.Contains(output, "This restore has finished") || !n.Running() {
 				t.Errorf("a step of a finished restore has stopped %s", n.ID)
 			}
 		}
@@ -103,13 +107,16 @@ func TestRestore_WrongManager(t *testing.T) {
 		}
 		check(t, json.Unmarshal([]byte(o.RunRestore("saved", "--json --to "+txid)), &result))
 		steps := result.Restore.Steps
+		for i, step := range steps { // The machines share a file system and a host name, so each needs its own copy of the script.
+			script := strings.TrimSuffix(strings.TrimPrefix(step.Commands[0], "bash "), " "+step.Name)
+			steps[i].Commands = []string{fmt.Sprintf(`mkdir -p "../on-$MACHINE" && cd "../on-$MACHINE" && cp %s copy && bash copy %s`, script, step.Name)}
+		}
 
+		o.FollowRestore(steps[:1])
 		o.UsesScripts = false
-		for _, step := range steps {
-			if !strings.Contains(step.What, "stop it") && !strings.Contains(step.What, "aside") {
-				continue
-			}
-			output := o.Paste(o.MachinesOfStep(step, steps)[0], strings.Join(step.Commands, "\n"))
+		for _, what := range []string{"stop the DataNode", "stop the ZKFC", "move the journal"} {
+			step := steps[stepThat(steps, what)]
+			output := o.Paste(o.MachinesOfStep(step, steps)[0], step.Commands[0])
 			if operator.Succeeded(output) || !strings.Contains(output, "a running daemon has locked "+o.Dir) {
 				t.Errorf("on %s: %s: the running daemon is not reported", step.Where, step.What)
 			}
@@ -141,6 +148,7 @@ func TestRestore_BeforeDelete(t *testing.T) {
 
 		o.Restore("saved", fmt.Sprint(txid-1))
 		o.RequireShown(fmt.Sprintf("First operation dropped: %d ", txid))
+		o.RequireShown("Do you want to restore anyway?")
 		o.RequireShown("hdfs://ns1/rescued")
 		o.RequireSuccess()
 		o.RunScript(o.Writer, "hdfs dfs -get /rescued back; cmp file back")

@@ -18,6 +18,7 @@ var hdfsCommands = map[string]string{
 	"getconf":  "org.apache.hadoop.hdfs.tools.GetConf",
 	"namenode": nameNodeClass,
 	"fsck":     "org.apache.hadoop.hdfs.tools.DFSck",
+	"ec":       "org.apache.hadoop.hdfs.tools.ECAdmin",
 	"fetchdt":  "org.apache.hadoop.hdfs.tools.DelegationTokenFetcher",
 	"dfs":      "org.apache.hadoop.fs.FsShell",
 }

@@ -74,6 +74,16 @@ func AppendHeader(b []byte, layoutVersion int32) []byte {
 	return append(b, 0, 0, 0, 0)
 }
 
+// AppendFrame appends the frame of an operation to b and returns the extended slice.
+func AppendFrame(b []byte, op byte, txid TxID, body []byte) []byte {
+	start := len(b)
+	b = append(b, op)
+	b = binary.BigEndian.AppendUint32(b, uint32(MinFrameLen-lengthFieldEnd+len(body)))
+	b = binary.BigEndian.AppendUint64(b, uint64(txid))
+	b = append(b, body...)
+	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[start:]))
+}
+
 // ParseFrame parses the frame at the start of b and verifies its length and CRC. It ignores data after the frame, and
 // accepts any txid and any opcode except OpInvalid. Any error wraps ErrPadding, ErrTooShort, ErrLength or ErrChecksum.
 func ParseFrame(b []byte) (Frame, error) {

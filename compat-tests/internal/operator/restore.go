@@ -56,15 +56,23 @@ func (o *Operator) mustPaste(machine, commands string) string {
 	return output
 }
 
-var printedStep = regexp.MustCompile(`(?m)^# +\d+\. On (.*?): (bash .* \d+)  # (.*)$`)
+var printedStep = regexp.MustCompile(`(?m)^# +\d+\. On (.*?): (bash .* (\d+))  # (.*)$`)
 
 // ParseRestoreSteps returns the steps in the text that restore prints. Each command first copies the script to a directory for its machine.
 func ParseRestoreSteps(printed string) (steps []restore.Step) {
 	copyScript := fmt.Sprintf(`mkdir -p "../on-$MACHINE" && cd "../on-$MACHINE" && cp %s . && `, RestoreScript(printed))
 	for _, m := range printedStep.FindAllStringSubmatch(printed, -1) {
-		steps = append(steps, restore.Step{Where: m[1], What: m[3], Commands: []string{copyScript + m[2]}})
+		steps = append(steps, restore.Step{Name: m[3], Where: m[1], What: m[4], Commands: []string{copyScript + m[2]}})
 	}
 	return steps
+}
+
+// answers returns the redirection with which the operator confirms the first step of a restore, and no other.
+func answers(step restore.Step) string {
+	if step.Name == "1" {
+		return " <<<yes"
+	}
+	return " </dev/null"
 }
 
 // RestoreScript returns the quoted path of the script in the text that restore prints.
@@ -93,7 +101,7 @@ func (o *Operator) FollowRestore(steps []restore.Step) {
 		}
 		for _, machine := range o.MachinesOfStep(step, steps) {
 			for _, command := range step.Commands {
-				o.mustPaste(machine, command)
+				o.mustPaste(machine, command+answers(step))
 			}
 		}
 		if strings.HasPrefix(step.What, "CHECK THAT") && harness.IsRunning(o.DataNode) {
@@ -110,8 +118,6 @@ func (o *Operator) MachinesOfStep(step restore.Step, all []restore.Step) (machin
 	switch step.Where {
 	case "each DataNode":
 		return []string{dataNodeMachine}
-	case "each NameNode with a failover controller":
-		return o.Addresses()
 	case "each JournalNode":
 		for _, j := range o.Journals {
 			machines = append(machines, j.RPC)

@@ -19,8 +19,8 @@ import (
 var standIns = map[string]string{
 	"ask-test":         `exec 3<>"/dev/tcp/127.0.0.1/$TEST_PORT"; echo $UID "$@" >&3; read -r code <&3; exit "$code"`,
 	"systemctl":        `exec ask-test systemd "$@"`,
-	"hadoop-daemon.sh": `exec ask-test scripts "$1" "hadoop-hdfs-$2"`,
-	"hdfs":             `if [ "$1" = --daemon ]; then exec hadoop-daemon.sh "$2" "$3"; fi; exec "${0%/*}/jars/hdfs" "$@"`,
+	"hadoop-daemon.sh": `test "$1" = --config && exec ask-test scripts "$3" "hadoop-hdfs-$4"`,
+	"hdfs":             `if [ "$3" = --daemon ]; then exec hadoop-daemon.sh "$1" "$2" "$4" "$5"; fi; exec "${0%/*}/jars/hdfs" "$@"`,
 	"sync":             ``,
 	"sleep":            `if [ "$1" = 10 ]; then set 1; fi; exec /bin/sleep "$1"`, // shortens the wait for the DataNodes
 }
@@ -122,6 +122,10 @@ func (o *Operator) control(machine, verb, unit string) error {
 		return o.startNameNode(nameNode)
 	case "start namenode":
 		return o.startNameNode(nameNode)
+	case "is-active namenode":
+		if !harness.IsRunning(nameNode.Process) {
+			return errors.New("inactive")
+		}
 	case "stop zkfc":
 		if !o.AutomaticFailover() {
 			return errors.New("there is no such unit")

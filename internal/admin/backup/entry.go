@@ -29,8 +29,8 @@ func (id Identity) storageInfo(layout int32) storage.StorageInfo {
 	return storage.StorageInfo{LayoutVersion: layout, NamespaceID: id.ID, ClusterID: id.ClusterID, CTime: id.CTime}
 }
 
-// An Origin describes the NameNode that an image came from. It is used to generate the commands that the operator runs
-// after a restore.
+// An Origin describes the NameNode that an image came from. A restore takes no host or directory from it, because those
+// may have changed since.
 type Origin struct {
 	Nameservice       string   `json:"nameservice"`
 	ID                string   `json:"id"`

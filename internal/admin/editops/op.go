@@ -14,6 +14,9 @@ const (
 	snapshotTimeLayout  = -66
 )
 
+// HasErasureCoding reports whether a NameNode that writes the given layout version knows striped blocks.
+func HasErasureCoding(layout int32) bool { return layout <= erasureCodingLayout }
+
 // ErrUnknown is wrapped by the error that [Op.Decode] returns for an opcode that it does not know. It knows the opcodes
 // of Hadoop releases up to 3.5.
 var ErrUnknown = errors.New("unknown opcode")

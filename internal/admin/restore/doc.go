@@ -3,10 +3,24 @@
 //
 // # Files
 //
-//	restore.go      planning a restore and writing the directory
+//	plan.go         planning a restore
 //	point.go        resolving a restore point to a txid
 //	boundary.go     the operations on either side of that txid
 //	livejournal.go  deciding whether a restore keeps the live journal
-//	steps.go        the commands that the operator runs after a restore
-//	script.go       the script that runs them, from functions.sh, script.sh and rehearse.sh
+//	first.go        choosing the NameNode that gets the restored directory
+//	directory.go    writing that directory
+//	counters.go     the segment that raises the block IDs and generation stamps
+//	steps.go        the order of the steps that the operator runs, and of those that undo them
+//	script.go       writing the script, from the files in script/
+//
+// The script's functions:
+//
+//	main.sh         listing the steps, and running one
+//	steps.sh        what each step does
+//	site.sh         the host's site files, and its roles
+//	directories.sh  renaming and filling the daemons' directories
+//	daemons.sh      starting, stopping and querying the host's daemons
+//	datanodes.sh    waiting for the DataNodes, and writing a block
+//	owner.sh        acting as a daemon's user
+//	rehearse.sh     the rehearsal
 package restore

@@ -96,6 +96,10 @@ func TestJournalUse_Tail(t *testing.T) {
 		if (string(got) == string(backuptest.EncodeSegment(4, ".23"))) == (p.Use == JournalKept) {
 			t.Errorf("%q: the journal is %s, and the tail is %q", tt.log, p.Use, got)
 		}
+		got, _ = os.ReadFile(p.Dir + "/" + rehearsalDir + "/" + txids(4, 6).Segment().Name)
+		if (string(got) == string(backuptest.EncodeSegment(4, ".23"))) != (p.Use == JournalKept) {
+			t.Errorf("%q: the journal is %s, and the rehearsal gets %q", tt.log, p.Use, got)
+		}
 		w.wantPlan("1970-01-01T00:00:02Z", "5 replaced", "")
 	}
 }

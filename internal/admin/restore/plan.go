@@ -1,15 +1,12 @@
 package restore
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,11 +14,8 @@ import (
 
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/backup/filestore"
-	"gojn/internal/config/hadoopconf"
+	"gojn/internal/base/compat"
 	"gojn/storage"
-	"gojn/storage/editlog"
-	"gojn/storage/smallfile"
-	"gojn/storage/vfs"
 )
 
 // A Plan describes a restore that is ready to be written. The files that it needs have been verified.
@@ -36,13 +30,16 @@ type Plan struct {
 	Use      JournalUse   `json:"journalUse"`
 	Warnings []string     `json:"warnings"`
 	Steps    []Step       `json:"steps"`
+	// UndoSteps undo the steps of the phases Begin and Check. There are none if the journal is kept.
+	UndoSteps []Step `json:"undoSteps"`
 	// LastKept and FirstDropped describe the backup's operations on either side of TxID, or say why there is none.
 	LastKept     string `json:"lastKept"`
 	FirstDropped string `json:"firstDropped"`
 
-	script  restoreScript
-	catalog catalog
-	entries []*backup.Entry // the image, then the segments
+	script      script
+	catalog     catalog
+	entries     []*backup.Entry // the image, then the segments
+	omittedTail *backup.Entry   // the saved in-progress segment, if the NameNodes are to read it from the journal
 }
 
 // A catalog adds the rules and the messages of a restore to the index of a backup.
@@ -82,21 +79,14 @@ func NewPlan(
 	p.Identity = image.Identity
 	p.Image = image.Last
 	p.Segments = len(p.entries) - 1
-	s := restoreScript{
-		Origin:      c.origin(image),
-		journal:     journal,
-		editsDir:    hadoopconf.DefaultEditsDir(),
-		restoredDir: dir,
-		now:         time.Now(),
-	}
+	s := newScript(c, image)
+	s.journal = journal
+	s.restoredDir = dir
+	s.txid = p.TxID
 	from, liveErr := live()
 	if liveErr == nil {
-		s.editsDir = from.Cluster.Settings.DirFor(from.Journal.Nameservice)
-		// The restored directory is on this machine, so prefer the NameNode that runs here.
-		if local, found := from.Cluster.LocalNameNode(ctx, from.Journal); found && local.ID != s.ID {
-			s.ID = local.ID
-			s.Host = local.Host()
-			s.Dirs = nil
+		if err := s.chooseFirst(ctx, from); err != nil {
+			return nil, err
 		}
 	}
 	var warning string
@@ -116,6 +106,7 @@ func NewPlan(
 	if last := len(p.entries) - 1; p.Use == JournalKept && p.entries[last].IsTail() {
 		// Omit the saved prefix of the in-progress segment, which the NameNode would mistake for the complete segment
 		// on the JournalNodes.
+		p.omittedTail = p.entries[last]
 		p.entries = p.entries[:last]
 		p.Segments--
 	}
@@ -123,25 +114,22 @@ func NewPlan(
 	p.Warnings = append(p.warnings(c), p.Warnings...)
 	p.describeBoundary(ctx, c, to)
 	p.script = s
-	p.Script = s.scriptName()
+	p.Script = s.path()
 	p.Steps = s.steps()
+	p.UndoSteps = s.undoSteps()
 	return p, context.Cause(ctx)
 }
 
-// origin returns the NameNode to generate the operator's steps for. That is the NameNode that image came from, unless
-// its directories or release are unknown. In that case origin uses the most recently saved image that records both or,
-// failing that, image itself.
-func (c catalog) origin(image *backup.Entry) backup.Origin {
-	isComplete := func(o *backup.Origin) bool { return len(o.Dirs) > 0 && o.Release != "" }
-	if isComplete(image.Origin) {
-		return *image.Origin
-	}
-	for _, e := range slices.Backward(slices.Concat(c.Runs...)) {
-		if e.IsImage() && isComplete(e.Origin) {
-			return *e.Origin
+// newScript returns a script with the little that it takes from the backup: the newest Hadoop release that an fsimage records, and the
+// nameservice in case the site files do not show it.
+func newScript(c catalog, image *backup.Entry) script {
+	s := script{nameservice: image.Origin.Nameservice, first: unknownFirstNameNode(image.Origin.Nameservice), now: time.Now()}
+	for _, e := range slices.Concat(c.Runs...) {
+		if e.IsImage() && e.Origin.Release != "" {
+			s.release = compat.VersionOf(e.Origin.Release)
 		}
 	}
-	return *image.Origin
+	return s
 }
 
 const nameDirAdvice = "if a NameNode still has older fsimages, save them to a new target with backup --name-dir DIR"
@@ -208,65 +196,4 @@ func (p *Plan) warnings(c catalog) []string {
 		list = append(list, fmt.Sprintf("A file that this restore does not need cannot be read: %v", err))
 	}
 	return list
-}
-
-// Write atomically creates the restored NameNode directory, and then writes the script beside it.
-func (p *Plan) Write(ctx context.Context, progress func(done, total int)) error {
-	if err := p.write(ctx, filestore.Local{FS: vfs.OS()}, progress); err != nil {
-		return err
-	}
-	return p.writeScript()
-}
-
-func (p *Plan) write(ctx context.Context, out filestore.Store, progress func(done, total int)) error {
-	defer progress(len(p.entries), len(p.entries))
-	return filestore.CreateDirWithParents(out, p.Dir, func(tmp string) error {
-		current := path.Join(tmp, "current")
-		image := p.entries[0]
-		if err := out.MkdirAll(current); err != nil {
-			return err
-		}
-		for i, e := range p.entries {
-			progress(i, len(p.entries))
-			name := e.FileName()
-			fill := func(w io.Writer) error { return p.catalog.Unpack(ctx, e, w) }
-			// Trim the segment to the restored range. Its start may need trimming too, because a standby that tails
-			// in-progress edits can checkpoint in the middle of a segment.
-			part := storage.Range{First: max(e.First, p.Image+1), Last: min(e.Last, p.TxID)}
-			if e != image && part != e.Range {
-				name = part.Segment().Name
-				fill = func(w io.Writer) error { return p.writeSegmentPart(ctx, e, part, w) }
-			}
-			if err := out.Write(path.Join(current, name), fill); err != nil {
-				return err
-			}
-		}
-		seenTxID := min(p.TxID, p.entries[len(p.entries)-1].Last)
-		return cmp.Or(
-			filestore.WriteText(out, current, image.FileName()+".md5", image.MD5+" *"+image.FileName()+"\n"),
-			filestore.WriteText(out, current, "seen_txid", fmt.Sprintf("%d\n", seenTxID)),
-			filestore.WriteText(out, current, "VERSION", versionFile(image)),
-			context.Cause(ctx))
-	})
-}
-
-func (p *Plan) writeSegmentPart(ctx context.Context, e *backup.Entry, part storage.Range, w io.Writer) error {
-	out := bufio.NewWriterSize(w, 256<<10) // write errors are reported by Flush
-	_, _ = out.Write(editlog.AppendHeader(nil, e.Layout))
-	err := p.catalog.WalkSegment(ctx, e, func(o backup.Operation) bool {
-		if o.TxID >= part.First {
-			_, _ = out.Write(o.Bytes)
-		}
-		return o.TxID < part.Last
-	})
-	return cmp.Or(err, out.Flush())
-}
-
-// versionFile returns the content of a NameNode's VERSION file, with the properties that
-// NNStorage.setPropertiesFromFields writes.
-func versionFile(image *backup.Entry) string {
-	b := fmt.Appendf(nil, "storageType=NAME_NODE\nnamespaceID=%d\ncTime=%d\nlayoutVersion=%d\n",
-		image.ID, image.CTime, image.Layout)
-	b = smallfile.AppendProperty(b, "clusterID", image.ClusterID)
-	return string(smallfile.AppendProperty(b, "blockpoolID", image.BlockPoolID))
 }

@@ -7,11 +7,10 @@ import (
 	"os"
 	"path"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
-	"gojn/internal/admin/backup"
-	"gojn/internal/admin/backup/filestore"
 	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/smallfile"
@@ -21,13 +20,16 @@ import (
 func TestWriteIsAtomic(t *testing.T) {
 	p, err := twoImages(t).plan("8")
 	nodetest.Must(t, err)
+	p.script.now = time.Unix(1<<32, 0)
+	counters, _ := counter(1<<52).segment(nodetest.LayoutVersion, 9)
 	const image = "fsimage_0000000000000000007"
 	want := map[string]string{
-		"VERSION":                  "storageType=NAME_NODE\nnamespaceID=4711\ncTime=0\nlayoutVersion=-66\nclusterID=CID-test\nblockpoolID=BP-1\n",
-		"seen_txid":                "8\n",
-		image:                      "image 7",
-		image + ".md5":             fmt.Sprintf("%x *%s\n", md5.Sum([]byte("image 7")), image),
-		txids(8, 8).Segment().Name: string(backuptest.EncodeSegment(8, "3")),
+		"VERSION":                   "storageType=NAME_NODE\nnamespaceID=4711\ncTime=0\nlayoutVersion=-66\nclusterID=CID-test\nblockpoolID=BP-1\n",
+		"seen_txid":                 "13\n",
+		txids(9, 13).Segment().Name: string(counters),
+		image:                       "image 7",
+		image + ".md5":              fmt.Sprintf("%x *%s\n", md5.Sum([]byte("image 7")), image),
+		txids(8, 8).Segment().Name:  string(backuptest.EncodeSegment(8, "3")),
 	}
 	wantWhole := func(disk *memfs.Mem) {
 		got := make(map[string]string)
@@ -41,14 +43,12 @@ func TestWriteIsAtomic(t *testing.T) {
 		}
 	}
 	mem := memfs.New()
-	nodetest.Must(t, p.write(t.Context(), filestore.Local{FS: memfs.Inject(mem, func(memfs.Op) error {
+	nodetest.Must(t, p.writeDirectory(t.Context(), memfs.Inject(mem, func(memfs.Op) error {
 		if _, err := mem.Stat(p.Dir); err == nil {
 			wantWhole(mem)
 		}
 		return nil
-	})},
-
-		noProgress))
+	}), noProgress))
 	wantWhole(mem.CrashClone(nil))
 }
 
@@ -80,19 +80,5 @@ func TestPlanChoosesImage(t *testing.T) {
 	nodetest.Must(t, w.mem.Remove("/saved/ns1/0000000005/fsimage_0000000000000000007.zst"))
 	if p, err := w.plan("7"); err != nil || p.Image != 0 || p.Segments != 3 || len(p.Warnings) != 4 {
 		t.Errorf("without that image: %+v, %v", p, err)
-	}
-}
-
-// TestOriginFallsBackOnlyToCompleteRecord: the steps are generated for another image's NameNode only if that image
-// records both the directories and the release.
-func TestOriginFallsBackOnlyToCompleteRecord(t *testing.T) {
-	chosen := &backup.Entry{Origin: &backup.Origin{ID: "a", Dirs: []string{"/a"}}}
-	incomplete := &backup.Entry{Origin: &backup.Origin{ID: "b"}}
-	complete := &backup.Entry{Origin: &backup.Origin{ID: "c", Dirs: []string{"/c"}, Release: "3.4.2"}}
-	for first, want := range map[*backup.Entry]*backup.Entry{incomplete: chosen, complete: complete} {
-		c := catalog{&backup.Catalog{Runs: [][]*backup.Entry{{first, chosen}}}}
-		if diff := cmp.Diff(*want.Origin, c.origin(chosen)); diff != "" {
-			t.Errorf("-want +got\n%s", diff)
-		}
 	}
 }

@@ -3,7 +3,7 @@
 # the keys of delegation tokens. So the scratch NameNode shares no configuration, environment, directory or network with anybody.
 
 rehearse() {
-  local size heap needed free java_home namespaces=(--net --uts --ipc --pid --fork --mount-proc)
+  local size heap needed free installation namespaces=(--net --uts --ipc --pid --fork --mount-proc)
   require_restored "$restored" || return
   size=$(du -sm --apparent-size "$restored/current" | cut -f 1)
   heap=${1:-$((512 + 6 * size))}
@@ -18,11 +18,19 @@ rehearse() {
 
   echo "Loading a copy of $restored into a scratch NameNode with a heap of $heap MiB. The cluster is not touched."
   mkdir -m 700 "$scratch"/{name,conf,tmp} && cp -R "$restored/current" "$scratch/name" && write_scratch_conf "$scratch" "$heap" || return
-  java_home=$(bash -c '. "$0/hadoop-env.sh" &>/dev/null; echo "$JAVA_HOME"' "${HADOOP_CONF_DIR:-/etc/hadoop/conf}")
-  test -n "$java_home" || java_home=$(readlink -f "$(command -v java)" | sed 's|/bin/java$||')
+  test ! -d "$restored/rehearsal" || cp "$restored"/rehearsal/* "$scratch/name/current" || return
+  mapfile -t installation < <(find_installation)
   test "$(id -u)" = 0 || namespaces+=(--map-root-user)
-  env -i PATH="$PATH:/usr/sbin:/sbin" JAVA_HOME="$java_home" HOME="$scratch" TMPDIR="$scratch/tmp" unshare "${namespaces[@]}" \
-    bash -c "$(declare -f fail scratch_metric load_scratch)"'; cd && load_scratch' || fail 'The rehearsal has FAILED.'
+  env -i "${installation[@]}" PATH="$PATH:/usr/sbin:/sbin" HOME="$scratch" TMPDIR="$scratch/tmp" unshare "${namespaces[@]}" \
+    bash -c "$(declare -f fail as_comments scratch_metric load_scratch)"'; cd && load_scratch "$@"' bash \
+    "$restored_txid" $((written_txid > restored_txid ? written_txid : restored_txid)) || fail 'The rehearsal has FAILED.'
+}
+
+# find_installation prints the variables that tell hdfs where Hadoop and Java are, as the environment and hadoop-env.sh set them. Without
+# JAVA_HOME, Hadoop's scripts choose a JDK as they do for the real NameNode.
+find_installation() {
+  bash -c '. "$0/hadoop-env.sh" &>/dev/null; for name; do test -z "${!name}" || echo "$name=${!name}"; done' \
+    "${HADOOP_CONF_DIR:-/etc/hadoop/conf}" JAVA_HOME BIGTOP_JAVA_MAJOR HADOOP_{HOME,PREFIX,LIBEXEC_DIR} HADOOP_{COMMON,HDFS,YARN,MAPRED}_HOME
 }
 
 # The limits are as high as Hadoop allows, because the cluster's own are not known.
@@ -48,11 +56,11 @@ scratch_metric() {
     2>/dev/null | sed -n "s/.*\"$1\" *: *\([0-9][0-9]*\).*/\1/p" | grep .
 }
 
-# This is the first process in the namespaces, so the NameNode ends with it.
+# load_scratch RESTORED_TXID LAST_TXID is the first process in the namespaces, so the NameNode ends with it.
 load_scratch() {
-  local pid next files blocks expected
+  local pid next files blocks
   trap 'exit 130' INT TERM HUP
-  expected=$(cat name/current/seen_txid) && ip link set lo up && hostname localhost || return
+  ip link set lo up && hostname localhost || return
   # If memory runs out, the kernel kills the scratch NameNode first. Without these capabilities root cannot change other users' files.
   echo 1000 >/proc/self/oom_score_adj
   nice setpriv --bounding-set -dac_override,-fowner,-chown,-setuid,-sys_admin hdfs --config "$PWD/conf" namenode >log 2>&1 </dev/null &
@@ -60,13 +68,13 @@ load_scratch() {
   # The NameNode begins a segment when it has loaded everything.
   until next=$(compgen -G 'name/current/edits_inprogress_*') && files=$(scratch_metric FilesTotal) && blocks=$(scratch_metric BlocksTotal); do
     if ! kill -0 "$pid" 2>/dev/null; then
-      grep -v $'^\tat ' log | tail -n 15 | tr -c '[:alnum:]\n .,:=/_-' '?' | sed 's/^/# /' >&2
+      grep -v $'^\tat ' log | as_comments 15
       ! grep -q OutOfMemoryError log || echo 'The heap is too small. Repeat the rehearsal with a size in MiB after the word "rehearse".' >&2
       fail 'the scratch NameNode has exited with the messages above' || return
     fi
     sleep 1
   done
   next=$((10#${next##*_}))
-  test $((next - 1)) = "$expected" || fail "the NameNode has loaded up to txid $((next - 1)), and not $expected" || return
-  echo "The NameNode has loaded the fsimage and the edits. Last txid: $expected. Files and directories: $files. Blocks: $blocks."
+  test $((next - 1)) = "$2" || fail "the NameNode has loaded up to txid $((next - 1)), and not $2" || return
+  echo "The NameNode has loaded the fsimage and the edits. Last txid: $1. Files and directories: $files. Blocks: $blocks."
 }

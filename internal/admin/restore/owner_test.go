@@ -1,4 +1,4 @@
-package shell
+package restore
 
 import (
 	"os"
@@ -6,7 +6,16 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"gojn/internal/testing/errtest"
 )
+
+// ownerFunctions returns owner.sh without its heading and its empty lines.
+func ownerFunctions(t *testing.T) string {
+	text := errtest.Value(scriptFiles.ReadFile("script/owner.sh"))(t)
+	_, functions, _ := strings.Cut(string(text), "\n\n")
+	return strings.ReplaceAll(functions, "\n\n", "\n")
+}
 
 // TestOwnerFunctions: root acts as a directory's owner, even if that user has no account and runuser is not in PATH. The
 // command never has root's rights.
@@ -28,7 +37,7 @@ func TestOwnerFunctions(t *testing.T) {
 		"as_owner '' echo ran || echo failed":                   "find: .*\nfailed",
 	} {
 		for _, shell := range []string{"bash", "sh"} {
-			cmd := exec.CommandContext(t.Context(), shell, "-c", setup+OwnerFunctions().Standalone(command))
+			cmd := exec.CommandContext(t.Context(), shell, "-c", setup+ownerFunctions(t)+command)
 			cmd.Dir = t.TempDir()
 			out, _ := cmd.CombinedOutput()
 			if strings.HasPrefix(string(out), "unshare:") {
@@ -42,7 +51,7 @@ func TestOwnerFunctions(t *testing.T) {
 
 func TestManualHasOwnerFunctions(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/troubleshooting.md")
-	if want := OwnerFunctions().NeededBy("as_owner"); err != nil || !strings.Contains(string(page), want) {
+	if want := ownerFunctions(t); err != nil || !strings.Contains(string(page), want) {
 		t.Errorf("the manual lacks these lines (%v):\n%s", err, want)
 	}
 }
