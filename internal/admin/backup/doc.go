@@ -63,6 +63,7 @@
 //	place.go        opening a target by name
 //	hdfs.go         opening a target in HDFS
 //	newtarget.go    rejecting unsuitable locations for a new backup
+//	later.go        finding the target that is used since a restore
 //	owner.go        preserving the owner of a local target
 //
 // The package filestore has the interface of a target's file system and implements it for a local directory, and

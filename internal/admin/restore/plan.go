@@ -57,6 +57,10 @@ func NewPlan(
 	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return nil, cmp.Or(err, filestore.Refusef("%s exists: specify a new directory", dir))
 	}
+	aboutLaterBackup, err := checkLaterBackup(target, journal, to)
+	if err != nil {
+		return nil, err
+	}
 	saved, err := target.Catalog(ctx, journal)
 	if err != nil {
 		return nil, err
@@ -111,7 +115,7 @@ func NewPlan(
 		p.Segments--
 	}
 	s.use = p.Use
-	p.Warnings = append(p.warnings(c), p.Warnings...)
+	p.Warnings = append(p.warnings(c), append(aboutLaterBackup, p.Warnings...)...)
 	p.describeBoundary(ctx, c, to)
 	p.script = s
 	p.Script = s.path()
