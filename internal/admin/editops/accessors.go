@@ -1,6 +1,7 @@
 package editops
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -18,6 +19,17 @@ func Opcode(name string) (byte, bool) {
 
 // Path returns the path that the operation applies to, in its stored encoding. The result is empty if there is no path.
 func (o *Op) Path() []byte { return o.path }
+
+// Destination returns the new path of a rename, in its stored encoding. For other operations, the result is empty.
+func (o *Op) Destination() []byte { return o.fieldBytes("DST") }
+
+// MayOverwrite reports whether the operation is a create or a rename that was allowed to replace a file. The edit log does
+// not record whether such a file existed.
+func (o *Op) MayOverwrite() bool {
+	isFlag := func(f field) bool { return f.name == "OVERWRITE" && f.number != 0 }
+	isOption := func(option byte) bool { return renameOptions[option] == "OVERWRITE" }
+	return slices.ContainsFunc(o.fields, isFlag) || slices.ContainsFunc(o.fieldBytes("OPTIONS"), isOption)
+}
 
 // ClientID returns the 16-byte ID of the RPC client that caused the operation, or an empty slice. The NameNode logs the
 // ID only for calls that are not idempotent.

@@ -8,7 +8,7 @@
 //   - decoder.go reads Hadoop's primitive encodings.
 //   - operations.go decodes each kind of operation, and parts.go decodes structures such as ACL entries and tokens.
 //   - lists.go decodes lists of any length in bounded memory.
-//   - accessors.go returns an operation's path, client and creator.
+//   - accessors.go returns an operation's paths, client and creator.
 //   - subtree.go matches operations against a path.
 //   - format.go contains the shared printing code, textjson.go prints text and JSON, and xml.go prints XML.
 package editops

@@ -11,8 +11,8 @@ import (
 	"gojn/storage"
 )
 
-// describeBoundary sets p.LastKept and p.FirstDropped, and warns if a restore to an earlier point ends with a delete.
-// Nothing in it can fail the restore.
+// describeBoundary sets p.LastKept and p.FirstDropped, and warns if a restore to an earlier point ends with a delete, or
+// cannot usefully undo the first dropped operation. Nothing in it can fail the restore.
 func (p *Plan) describeBoundary(ctx context.Context, c catalog, to Point) {
 	var before, after []*backup.Entry
 	run := c.Runs[slices.IndexFunc(c.Runs, func(run []*backup.Entry) bool { return slices.Contains(run, p.entries[0]) })]
@@ -36,12 +36,16 @@ func (p *Plan) describeBoundary(ctx context.Context, c catalog, to Point) {
 		warning := fmt.Sprintf("The last operation that is kept is a delete. To undo the delete too, use --to %d.", kept.txid-1)
 		p.Warnings = slices.Insert(p.Warnings, 0, warning)
 	}
+	if p.Use != JournalKept && dropped.name != "" {
+		p.warnAboutDropped(ctx, c, after)
+	}
 }
 
 // A foundOperation is the result of findOperation.
 type foundOperation struct {
 	txid       storage.TxID
 	name, text string
+	decoded    *editops.Op // nil if name is empty
 }
 
 // maxBoundarySegments limits the search for an operation, because an idle cluster has many segments without any.
@@ -71,7 +75,7 @@ func (c catalog) findOperation(
 			return foundOperation{text: fmt.Sprintf("not known (%v)", err)}
 		}
 		if match.Bytes != nil {
-			return foundOperation{match.TxID, editops.Name(match.Op), describeOperation(match)}
+			return foundOperation{match.TxID, editops.Name(match.Op), describeOperation(match), decode(match)}
 		}
 	}
 	return foundOperation{text: "none in the backup"}
@@ -80,11 +84,16 @@ func (c catalog) findOperation(
 // describeOperation returns the beginning of the line that "edits dump" prints for the operation.
 func describeOperation(o backup.Operation) string {
 	const maxLength = 500
-	var decoded editops.Op
-	_ = decoded.Decode(o.Layout, o.Op, o.Body(o.Bytes)) // After an error, the line shows the opcode and the length.
-	line := strings.TrimSpace(string(decoded.Append(nil, editops.Text, int64(o.TxID))))
+	line := strings.TrimSpace(string(decode(o).Append(nil, editops.Text, int64(o.TxID))))
 	if len(line) > maxLength {
 		return strings.ToValidUTF8(line[:maxLength], "") + "..."
 	}
 	return line
+}
+
+// decode decodes an operation. After an error, the result has only the opcode and the length.
+func decode(o backup.Operation) *editops.Op {
+	var decoded editops.Op
+	_ = decoded.Decode(o.Layout, o.Op, o.Body(o.Bytes))
+	return &decoded
 }

@@ -14,7 +14,7 @@ func TestBoundary(t *testing.T) {
 	w.setCluster(0, ".c1. .. .x. .c+").wantSave("ok")
 	for to, want := range map[string]string{
 		"0":  `^none in the backup \| 2 - OP_SET_PERMISSIONS /d .* \| Blocks`,
-		"2":  `^2 - OP_SET_PERMISSIONS /d .* \| 3 \S+ OP_DELETE /d.* \| Blocks`,
+		"2":  `^2 - OP_SET_PERMISSIONS /d .* \| 3 \S+ OP_DELETE /d.* \| The restore undoes a delete`,
 		"3":  `^3 \S+ OP_DELETE /d.* \| 8 - OP_UNKNOWN_200 .* \| .* is a delete. To undo the delete too, use --to 2\.`,
 		"7":  `^3 .* \| 8 .* \| .* use --to 2\.`,
 		"8":  `^8 - OP_UNKNOWN_200 .* \| 11 - OP_SET_PERMISSIONS .* \| Blocks`,

@@ -6,6 +6,7 @@
 //	plan.go         planning a restore
 //	point.go        resolving a restore point to a txid
 //	boundary.go     the operations on either side of that txid
+//	dropped.go      the warnings about freed blocks and the trash
 //	later.go        refusing a backup that an earlier restore has abandoned
 //	livejournal.go  deciding whether a restore keeps the live journal
 //	first.go        choosing the NameNode that gets the restored directory

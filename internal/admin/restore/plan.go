@@ -35,6 +35,9 @@ type Plan struct {
 	// LastKept and FirstDropped describe the backup's operations on either side of TxID, or say why there is none.
 	LastKept     string `json:"lastKept"`
 	FirstDropped string `json:"firstDropped"`
+	// Confirm is the first warning if the first dropped operation may have freed blocks, and otherwise empty. It contains no name
+	// from HDFS.
+	Confirm string `json:"confirm,omitempty"`
 
 	script      script
 	catalog     catalog

@@ -78,7 +78,7 @@ func TestPlanChoosesImage(t *testing.T) {
 		t.Errorf("at an image: %+v, %v", p, err)
 	}
 	nodetest.Must(t, w.mem.Remove("/saved/ns1/0000000005/fsimage_0000000000000000007.zst"))
-	if p, err := w.plan("7"); err != nil || p.Image != 0 || p.Segments != 3 || len(p.Warnings) != 4 {
+	if p, err := w.plan("7"); err != nil || p.Image != 0 || p.Segments != 3 || len(p.Warnings) != 5 {
 		t.Errorf("without that image: %+v, %v", p, err)
 	}
 }

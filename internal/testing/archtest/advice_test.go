@@ -34,6 +34,8 @@ var advisers = []string{"internal/admin/remedy/", "internal/admin/change/", "int
 // cannot be reworded.
 var mayNameRiskyStep = map[string]string{
 	"internal/admin/restore/livejournal.go: move it aside":          "it describes the plan of restore",
+	"internal/admin/restore/dropped.go: mv {":                       "it moves a file in HDFS out of the trash",
+	"internal/admin/restore/dropped.go: mv T":                       "the same with placeholders",
 	"internal/admin/backup/place.go: rm r":                          "a list of words that are probably not a backup's target",
 	"internal/admin/undo/decide.go: start it only after a NameNode": "it is a JournalNode that is started",
 	"packaging/systemd/gojn-switch: --accept-loss overrides":        "the description of that flag",

@@ -131,6 +131,7 @@ func (n *JournalNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for s, data := range n.Segments {
 		if s.First.String() == r.FormValue("segmentTxId") {
 			w.Header().Set("X-Image-Edits-Name", s.Segment().Name)
+			w.Header().Set("Content-Length", fmt.Sprint(len(data)))
 			_, _ = w.Write(data)
 			return
 		}
