@@ -5,6 +5,7 @@
 #   kerberos  has only /etc/hadoop/conf
 #   simple    is the same without Kerberos
 #   tdp       has Kerberos and a directory for each daemon; it also loses a master, and grows to five nodes
+#   restore   is like kerberos, with two DataNodes; it only replaces a master, and restores a backup
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=$1 hosts=(m1 m2 m3 m4) jn_conf=conf nn_conf=conf
@@ -38,7 +39,7 @@ make_realm() {
   kadmin.local addprinc -randkey hdfs
   kadmin.local ktadd -k "$site/hdfs.keytab" hdfs
   for host in "${hosts[@]}"; do
-    for service in nn jn HTTP; do
+    for service in nn jn dn HTTP; do
       kadmin.local addprinc -randkey "$service/$host"
       kadmin.local ktadd -k "$site/$service.keytab" "$service/$host"
     done
@@ -49,7 +50,7 @@ make_realm() {
 configure() { # configure <directory>
   mkdir -p "$1"
   # shellcheck disable=SC2016 # Hadoop expands the rule
-  xml fs.defaultFS hdfs://ns1 hadoop.security.authentication kerberos hadoop.security.auth_to_local 'RULE:[2:$1]([nj]n)s/.*/hdfs/ DEFAULT' \
+  xml fs.defaultFS hdfs://ns1 hadoop.security.authentication kerberos hadoop.security.auth_to_local 'RULE:[2:$1]([njd]n)s/.*/hdfs/ DEFAULT' \
     ha.zookeeper.quorum m1:2181 ha.zookeeper.session-timeout.ms 40000 ha.failover-controller.graceful-fence.rpc-timeout.ms 20000 \
     hadoop.http.filter.initializers org.apache.hadoop.security.AuthenticationFilterInitializer hadoop.http.authentication.type kerberos \
     hadoop.http.authentication.kerberos.principal HTTP/_HOST@EXAMPLE.COM hadoop.http.authentication.kerberos.keytab "$site/HTTP.keytab" \
@@ -64,7 +65,8 @@ configure() { # configure <directory>
     dfs.journalnode.kerberos.principal jn/_HOST@EXAMPLE.COM dfs.journalnode.keytab.file "$site/jn.keytab" \
     dfs.journalnode.kerberos.internal.spnego.principal HTTP/_HOST@EXAMPLE.COM \
     dfs.web.authentication.kerberos.principal HTTP/_HOST@EXAMPLE.COM dfs.web.authentication.kerberos.keytab "$site/HTTP.keytab" \
-    >"$1/hdfs-site.xml"
+    dfs.datanode.kerberos.principal dn/_HOST@EXAMPLE.COM dfs.datanode.keytab.file "$site/dn.keytab" dfs.datanode.data.dir /data/blocks \
+    ignore.secure.ports.for.testing true dfs.cluster.administrators hdfs >"$1/hdfs-site.xml"
   if [ "$kind" = simple ]; then
     sed -i -E 's/<property><name>[^<]*(authentication|kerberos|keytab|initializers|token)[^<]*<.name><value>[^<]*<.value><.property>//g' "$1"/*.xml
     if grep kerberos "$1"/*.xml; then exit 1; fi
@@ -73,7 +75,7 @@ configure() { # configure <directory>
 
 # make_site_template adds ssh, Kerberos and the Java services to what all hosts have. The NameNode's unit does not have the default name.
 make_site_template() {
-  make_template openssh-server python3-apt krb5-user xz-utils
+  make_template openssh-server python3-apt krb5-user xz-utils curl
   local root=$work/root
   chroot "$root" sh -c 'groupadd hadoop && useradd --system --gid hadoop hdfs && install -d -o hdfs /data /data/journal'
   cp "$KRB5_CONFIG" "$root/etc/krb5.conf"
@@ -86,6 +88,7 @@ make_site_template() {
   java_unit $unit $jn_conf journalnode
   java_unit namenode $nn_conf namenode
   java_unit hadoop-hdfs-zkfc $nn_conf zkfc
+  java_unit hadoop-hdfs-datanode $nn_conf datanode
   java_unit zookeeper $nn_conf zookeeper 2181 /data/zookeeper
   install -m 600 /dev/null "$root/etc/default/$unit"
 }
@@ -140,7 +143,7 @@ write_inventory() {
   {
     echo '[hdfs_jn]'
     for host in "${hosts[@]}"; do echo "$host.example.com ansible_host=$(address "$host")"; done
-    printf '%s\n' '[hdfs_nn]' m{1,2}.example.com '[all:vars]' ansible_user=root ansible_become=false ansible_pipelining=true \
+    printf '%s\n' '[hdfs_nn]' m{1,2}.example.com '[hdfs_dn]' m{3,4}.example.com '[all:vars]' ansible_user=root ansible_become=false ansible_pipelining=true \
       ansible_python_interpreter=/usr/bin/python3 "ansible_ssh_private_key_file=$scratch/key" \
       gojn_namenode_unit=namenode gojn_wait_minutes=5 "gojn_write_list=$scratch/write-list.yml"
     [ "$kind" = simple ] || printf '%s\n' gojn_principal=hdfs "gojn_keytab=$site/hdfs.keytab"
@@ -318,6 +321,63 @@ switches_back() {
   is_healthy "after switching back"
 }
 
+as_superuser() {
+  on "$1" inside env HADOOP_CONF_DIR=/etc/hadoop/conf KRB5CCNAME=FILE:/root/tickets bash -c "cd /root && kinit -kt $site/hdfs.keytab hdfs && $2" \
+    </dev/null 2>&1 && echo succeeded
+}
+
+# write_script restores on a host that has no NameNode, and chooses the new master.
+write_script() {
+  script=$(as_superuser m3 "journalnode restore --yes --to $txid --systemd all -D dfs.ha.namenode.id=nn2 /backup restored-$runs" |
+    sed -n 's/.*: bash \(.*\) rehearse$/\1/p')
+  restore=(restore -e "gojn_script=$script" -e gojn_script_host=m3.example.com)
+}
+
+restores_after_lost_master() {
+  local host txid script restore
+  play "the nodes are switched" "exit 0, [1-9]* changed" "$newest" rollout -e "gojn_package=$scratch/0.0.1.deb"
+  for host in m3 m4; do on $host inside systemctl start hadoop-hdfs-datanode; done
+  on m1 inside sh -c "kinit -kt $site/hdfs.keytab hdfs && hdfs haadmin -failover nn1 nn2" >>"$scratch/hdfs.log" 2>&1
+  await "a file is written" "*succeeded" as_superuser m3 "seq 99999 >file && hdfs dfs -put -f file /kept"
+  on m3 inside sh -c "install -d -o hdfs /backup && printf '%s\n' BACKUP_TARGET=/backup KRB5_CLIENT_KTNAME=$site/hdfs.keytab >/etc/default/gojn-backup &&
+    systemctl -q enable --now /usr/share/gojn/gojn-backup.service"
+  expect "a file is deleted by mistake" "*succeeded" as_superuser m3 "hdfs dfs -touchz /deleted && hdfs dfs -rm -skipTrash /deleted"
+  await "the backup has that" "*/deleted*succeeded" as_superuser m3 "journalnode edits dump --op delete /backup"
+  txid=$(as_superuser m3 "journalnode edits dump --op delete /backup" | awk '/deleted/ { print $1 - 1 }')
+
+  # The host keeps its JournalNode. Replacing that is the subject of the site tdp.
+  on m2 inside systemctl stop namenode hadoop-hdfs-zkfc
+  await "the other NameNode takes over" "*FileStatuses*" web GET '?op=LISTSTATUS'
+  for host in "${hosts[@]}"; do on "$host" inside sed -i 's/m2:8020/m4:8020/; s/m2:9870/m4:9870/' /etc/hadoop/conf/hdfs-site.xml; done
+  master_step m1 master-zkfc
+  master_step m4 master-standby
+  sed -i '/^\[hdfs_nn\]$/,/^\[hdfs_dn\]$/ s/^m2/m4/; /^\[hdfs_jn\]$/,/^\[hdfs_nn\]$/ {/^m4/d}; /^\[hdfs_dn\]$/,$ s/^m4.*/& ansible_host='"$(address m4)/" \
+    "$scratch/inventory"
+  await "the new standby runs" "*standby*succeeded" as_superuser m3 "hdfs haadmin -getServiceState nn2"
+
+  write_script
+  play "restore.yml runs with --check" "exit 0, 0 changed" "$newest" "${restore[@]}" --check
+  play "it needs a confirmation" "exit 2, [1-9]* changed" "$newest" "${restore[@]}"
+  expect "and has stopped nothing" "*/kept*succeeded" as_superuser m3 "hdfs dfs -ls /"
+  kill_at 'Run step 6' "$oldest" "${restore[@]}" -e gojn_confirm=true
+  play "the next run goes as far as the DataNodes" "exit 0, [1-9]* changed" "$oldest" "${restore[@]}"
+  expect "and shows the files, the way on and the way back" "*/deleted*/kept*gojn_restore=finish*gojn_restore=undo*" cat "$output"
+  expect "the DataNodes are stopped" inactive on m3 inside systemctl is-active hadoop-hdfs-datanode
+  play "it is undone" "exit 0, [1-9]* changed" "$newest" "${restore[@]}" -e gojn_restore=undo
+  expect "which warns of the DataNodes" "*completes the delete*" cat "$output"
+  expect "the old namespace is back" "*succeeded" as_superuser m3 "hdfs dfs -ls /kept && ! hdfs dfs -test -e /deleted"
+  play "the script is retired" "exit 2, 0 changed" "$newest" "${restore[@]}" -e gojn_restore=finish
+
+  write_script
+  play "another restore begins" "exit 0, [1-9]* changed" "$newest" "${restore[@]}" -e gojn_confirm=true
+  play "and finishes" "exit 0, [1-9]* changed" "$oldest" "${restore[@]}" -e gojn_restore=finish
+  expect "the files are back" "*succeeded" as_superuser m3 "hdfs dfs -cat /kept | cmp - file && hdfs dfs -test -e /deleted"
+  await "status finds nothing wrong" "*succeeded" as_superuser m3 "journalnode status"
+  await "the backup has a new target" "*succeeded" as_superuser m3 "journalnode restore --dry-run /backup/after-restore-*"
+  expect "no copy of the directory is left on the way" "" on m3 inside find /var/tmp -name restored.tar
+  play "it is too late for an undo" "exit 2, 0 changed" "$newest" "${restore[@]}" -e gojn_restore=undo
+}
+
 lint() { (cd packaging/ansible && PATH=$newest/bin:$PATH ansible-lint --offline --strict --nocolor --project-dir . 2>&1); }
 
 for program in curl krb5kdc kadmin.local kinit; do command -v $program >/dev/null || lacking "there is no $program"; done
@@ -336,6 +396,11 @@ make_realm >"$scratch/kdc.log"
 make_site_template
 boot_hosts --bind-ro="$site"
 start_cluster
+if [ "$kind" = restore ]; then
+  restores_after_lost_master
+  verdict
+  exit
+fi
 touch "$scratch/writing" "$scratch/acknowledged"
 write &
 reports_problems

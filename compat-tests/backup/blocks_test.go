@@ -77,7 +77,7 @@ func TestRestore_ReusesNoBlock(t *testing.T) {
 		o.KillNameNodes()
 		check(t, standby.Start(ctx))
 		o.Writer = standby
-		check(t, standby.TransitionTo(ctx, "active"))
+		check(t, standby.TransitionTo(ctx, "Active"))
 		check(t, standby.WaitDataNodes(ctx, 2))
 		o.RunScript(o.Writer, "hdfs dfsadmin -fs hdfs://"+standby.RPC+" -safemode wait")
 		o.RunScript(o.Writer, "echo changed | tee -a local/kept/2 | hdfs dfs -appendToFile - /kept/2")

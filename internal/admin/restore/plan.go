@@ -120,6 +120,7 @@ func NewPlan(
 	s.use = p.Use
 	p.Warnings = append(p.warnings(c), append(aboutLaterBackup, p.Warnings...)...)
 	p.describeBoundary(ctx, c, to)
+	s.confirmation = p.Confirm
 	p.script = s
 	p.Script = s.path()
 	p.Steps = s.steps()

@@ -22,6 +22,14 @@ func TestCommandsCallTheScript(t *testing.T) {
 	wantEqual(t, []string{"bash " + p.Script + " undo-1"}, p.UndoSteps[0].Commands)
 }
 
+// TestScriptAsksAboutFreedBlocks: the first step gets the warning about a dropped delete.
+func TestScriptAsksAboutFreedBlocks(t *testing.T) {
+	p := errtest.Value(twoImages(t).plan("4"))(t)
+	if !strings.Contains(p.script.text(), "\nconfirmation='The restore undoes a delete at txid 5") {
+		t.Error(p.script.text()[:1000])
+	}
+}
+
 // TestScript_Hadoop2: Hadoop 2.7 has other commands.
 func TestScript_Hadoop2(t *testing.T) {
 	s := newScriptedSite(t, JournalReplaced)

@@ -3,8 +3,10 @@
 gojn_journalnode_unit: hadoop-hdfs-journalnode
 gojn_namenode_unit: hadoop-hdfs-namenode
 gojn_zkfc_unit: hadoop-hdfs-zkfc
+gojn_datanode_unit: hadoop-hdfs-datanode
 gojn_journalnode_conf_dir: ""
 gojn_namenode_conf_dir: ""
+gojn_datanode_conf_dir: ""
 
 gojn_superuser: hdfs
 gojn_principal: ""
@@ -19,3 +21,7 @@ gojn_service_runs: gojn
 # change-nodes.yml also needs gojn_from, gojn_to and gojn_write_list.
 gojn_lost: []
 gojn_inventory_names: {}
+
+# restore.yml also needs gojn_script and gojn_script_host.
+gojn_restore: begin
+gojn_confirm: false
