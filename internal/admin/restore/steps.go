@@ -80,17 +80,17 @@ func (s script) steps() []Step {
 		l.add(BackupHost, "stop_backup", "stop the backup")
 		l.add(DataNodes, "stop_datanode", "stop the DataNode")
 	}
-	l.add(NameNodes, "stop_master", "stop the ZKFC and the NameNode")
-	install := "move the NameNode's directories aside, install the restored directory, and start the NameNode"
+	l.add(NameNodes, "stop_master", "stop the ZKFC and the NameNode, and move its directories aside")
+	install := "install the restored directory, and start the NameNode"
 	if rewinds {
 		// All JournalNodes stop before any starts. Otherwise a restarted node could copy the old journal from another node
 		// (dfs.journalnode.enable.sync.format).
 		l.add(JournalNodes, "move_journal", "stop the JournalNode, and move the journal aside")
 		l.add(JournalNodes, "start_journalnode", "start the JournalNode")
-		install = "move the NameNode's directories aside, install the restored directory, initialize the journal, and start the NameNode"
+		install = "install the restored directory, initialize the journal, and start the NameNode"
 	}
 	l.add(FirstNameNode, "install", install)
-	l.add(OtherNameNodes, "bootstrap", "move the NameNode's directories aside, bootstrap it as a standby, and start it")
+	l.add(OtherNameNodes, "bootstrap", "bootstrap the NameNode as a standby, and start it")
 	l.add(NameNodes, "activate", "start the ZKFC or, without automatic failover, make the NameNode active unless another is")
 	if !rewinds {
 		l.phase = Finish

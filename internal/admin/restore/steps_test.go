@@ -132,6 +132,7 @@ func TestSteps_Check(t *testing.T) {
 func TestSteps_CheckTheNameNodes(t *testing.T) {
 	s := newScriptedSite(t, JournalReplaced)
 	s.followUntil("install")
+	s.wantLine("b", "ls -d name*/current 2>/dev/null", "^exit 2") // A reboot cannot start it with the old fsimage.
 	s.fakes += `sh() { test -z "${BAD_DISK-}" || [[ $* != *cat*edits_* ]] || { echo 0 >"$3"; return; }; command sh "$@"; }`
 	s.want("a", "BAD_DISK=yes", "install", "name/current differs from .*exit 1")
 	s.put("a/journal.log", "INFO loading\nERROR Gap in transactions: /a $(touch ran)\n\tat org.apache")

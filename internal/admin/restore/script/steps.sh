@@ -29,7 +29,12 @@ step_stop_backup() {
 
 step_stop_datanode() { stop_daemon datanode; }
 
-step_stop_master() { require_done check && stop_master; }
+# The directories are moved before the journal changes. Otherwise a reboot could start a NameNode with the old fsimage and the new journal.
+step_stop_master() {
+  local dir
+  require_done check && stop_master || return
+  for dir in "${dirs[@]}"; do test "$dir" -ef "$restored" || move_aside "$dir" || return; done
+}
 
 step_move_journal() { stop_daemon journalnode && move_aside "${dirs[0]}"; }
 
