@@ -21,7 +21,7 @@ restore() {
 
 # run_steps <pattern> runs the steps whose names match, each on its hosts.
 run_steps() {
-  local step where these host
+  local step where these host pids
   while read -r step where <&3; do
     case $where in
     nn1* | the\ host*) these=(m1) ;;
@@ -30,9 +30,15 @@ run_steps() {
     each\ DataNode*) these=(m2 m3) ;;
     *) these=("${hosts[@]}") ;;
     esac
+    # A JournalNode's start takes 15 seconds without a NameNode, so those hosts run at the same time.
+    pids=()
     for host in "${these[@]}"; do
-      expect "step $step on $host" "*is done on this host*exit 0" as_root "$host" "bash $script $step"
+      as_root "$host" "bash $script $step" >"$scratch/step-on-$host" &
+      pids+=($!)
+      [ "$where" = 'each JournalNode' ] || wait $!
     done
+    wait "${pids[@]}"
+    for host in "${these[@]}"; do expect "step $step on $host" "*is done on this host*exit 0" cat "$scratch/step-on-$host"; done
   done 3< <({ echo "$printed" && as_root m1 "bash $script undo"; } |
     sed -nE 's/^(# *[0-9]+\. )?On ([^:]*): bash \S+ (\S+)  #.*/\3 \2/p' | grep -E "^($1) ")
   [ "$failed" = 0 ] # The later steps depend on these.
