@@ -107,7 +107,7 @@ func (c *conn) resolveMethod(k *call, header []byte) error {
 		k.Protocol = c.lastMethod.protocol
 		k.Method = c.lastMethod.name
 		k.method = c.lastMethod.method
-		return nil
+		return c.checkRestriction(k)
 	}
 	var h rpcpb.RequestHeaderProto
 	if err := unmarshal(header, &h); err != nil {
@@ -127,14 +127,22 @@ func (c *conn) resolveMethod(k *call, header []byte) error {
 	if err != nil {
 		return err
 	}
-	if c.restriction != nil {
-		if err := c.restriction(k.Protocol, k.Method); err != nil {
-			return fatalf(CodeFatalUnauthorized, ClassAuthorization, "%s", err)
-		}
+	if err := c.checkRestriction(k); err != nil {
+		return err
 	}
 	k.method = m
 	if len(header) <= maxCachedHeader {
 		c.lastMethod = cachedMethod{string(header), k.Protocol, k.Method, m}
+	}
+	return nil
+}
+
+func (c *conn) checkRestriction(k *call) error {
+	if c.restriction == nil {
+		return nil
+	}
+	if err := c.restriction(k.Protocol, k.Method); err != nil {
+		return fatalf(CodeFatalUnauthorized, ClassAuthorization, "%s", err)
 	}
 	return nil
 }

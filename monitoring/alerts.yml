@@ -242,6 +242,15 @@ groups:
           summary: 'JournalNode {{ $labels.instance }} cannot log in to Kerberos'
           description: 'The node still serves the NameNodes, but cannot call other nodes, which a failover may need. See /health for the reason.'
           runbook: docs/monitoring.md#journalnodeloginfails
+      - alert: JournalNodeHTTPKeyStale
+        expr: gojn_http_key_stale == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'JournalNode {{ $labels.instance }} has an outdated HTTP keytab'
+          description: 'The KDC has replaced its key, so the node sends edits to known hosts without a ticket. Install the current keytab.'
+          runbook: docs/monitoring.md#journalnodehttpkeystale
       - alert: JournalDownloadsFail
         expr: gojn_downloads_failing > 0
         for: 5m

@@ -160,6 +160,8 @@ tests:
     input_series:
       - series: 'gojn_login_failing{instance="a"}'
         values: '1x20'
+      - series: 'gojn_http_key_stale{instance="a"}'
+        values: '1x20'
       - series: 'gojn_downloads_failing{instance="b"}'
         values: '2x20'
       - series: 'gojn_login_failing{instance="c"}'
@@ -171,6 +173,8 @@ tests:
         eval_time: 10m
         exp_samples:
           - labels: '{alertname="JournalNodeLoginFails", instance="a"}'
+            value: 1
+          - labels: '{alertname="JournalNodeHTTPKeyStale", instance="a"}'
             value: 1
           - labels: '{alertname="JournalDownloadsFail", instance="b"}'
             value: 1

@@ -39,8 +39,9 @@ type Access interface {
 	// Admit authenticates the client and returns a Denial if the client may not access the endpoint. It may set
 	// response headers. The returned request replaces r in all further handling, even after a denial.
 	Admit(w http.ResponseWriter, r *http.Request) (*http.Request, *Denial)
-	// MayFetch returns nil if the client of an admitted request may read segments.
-	MayFetch(r *http.Request) *Denial
+	// MayFetch returns nil if the client of an admitted request may read a segment. The txid is
+	// storage.InvalidTxID if the request has no valid one.
+	MayFetch(r *http.Request, jid string, first storage.TxID) *Denial
 }
 
 // A Denial is the HTTP status and message with which a request is rejected.

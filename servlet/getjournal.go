@@ -47,8 +47,9 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 		h.failDownload(w, r, jid, err)
 		return
 	}
+	first, txidErr := parseSegmentTxID(p)
 	if h.conf.Access != nil {
-		if refused := h.conf.Access.MayFetch(r); refused != nil {
+		if refused := h.conf.Access.MayFetch(r, jid, first); refused != nil {
 			h.sendError(w, r, refused.Status, refused.Message)
 			return
 		}
@@ -77,9 +78,8 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	first, err := parseSegmentTxID(p)
-	if err != nil {
-		h.failDownload(w, r, jid, err)
+	if txidErr != nil {
+		h.failDownload(w, r, jid, txidErr)
 		return
 	}
 	offset, err := strconv.ParseUint(cmp.Or(p["offset"], "0"), 10, 63)

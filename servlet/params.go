@@ -79,11 +79,11 @@ func hasEarlierCTime(storageInfo string, cTime int64) bool {
 func parseSegmentTxID(p params) (storage.TxID, error) {
 	s, ok := p["segmentTxId"]
 	if !ok {
-		return 0, javaerr.New(javaerr.IOException, "Invalid request has no segmentTxId parameter")
+		return storage.InvalidTxID, javaerr.New(javaerr.IOException, "Invalid request has no segmentTxId parameter")
 	}
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
-		return 0, notANumber(s, err)
+		return storage.InvalidTxID, notANumber(s, err)
 	}
 	return storage.TxID(n), nil
 }

@@ -15,10 +15,11 @@ import (
 
 // logins holds a command's Kerberos credentials. All fields are nil if Kerberos is disabled.
 type logins struct {
-	node      *security.Credentials // from the local JournalNode's keytab, if it is readable
-	user      *security.Credentials // from the user's ticket cache, or else the same as node
-	ticketErr error                 // why user is nil
-	krb5      *krb5conf.Config
+	node          *security.Credentials // from the local JournalNode's keytab, if it is readable
+	user          *security.Credentials // from the user's ticket cache, or else the same as node
+	ticketErr     error                 // why user is nil
+	krb5          *krb5conf.Config
+	nodePrincipal string // dfs.journalnode.kerberos.principal, including the realm
 }
 
 // logIn loads the available Kerberos credentials. It records a failure in ticketErr instead of returning it, because
@@ -36,6 +37,7 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 	if !strings.Contains(nodePrincipal, "@") {
 		nodePrincipal += "@" + conf.DefaultRealm()
 	}
+	l.nodePrincipal = nodePrincipal
 	if keytab, err := kerberos.OpenKeytab(s.Security.Keytab.Value); err == nil {
 		// Ignore a DNS failure, because the user's ticket may be sufficient.
 		localPrincipal, _ := kerberos.WithOwnName(context.Background(), nodePrincipal, s.RPC.Address.Host)

@@ -96,7 +96,8 @@ type Node struct {
 	// another in-progress segment just before it. The next roll resolves the problem.
 	TwoInProgress bool `json:"-"`
 
-	processID string // identifies a gojn process; see peers.Report
+	processID    string // identifies a gojn process; see peers.Report
+	waivesTicket bool   // see health.Node.TicketWaived
 	// brokenGojn is set if the error of a Broken node shows that it runs gojn.
 	brokenGojn bool
 	// lastAfterHealth is a txid that a gojn node's log had reached at or just after its /health response. Last alone

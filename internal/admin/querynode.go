@@ -205,6 +205,7 @@ func (n *Node) applyHealth(ctx context.Context, client servlet.Client, reported 
 	n.Release = reported.Release
 	n.Writing = WritingNo
 	n.NodeFaults = reported.OwnFaults()
+	n.waivesTicket = reported.TicketWaived
 	if i := slices.IndexFunc(reported.Journals, func(j health.Journal) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &reported.Journals[i]
 		n.Votes = n.Formatted && n.Health.VoteError == ""

@@ -24,6 +24,7 @@ type Quorum struct {
 // is missing, or ctx is done.
 func (c *Cluster) PollForReading(ctx context.Context, j peers.Journal) (Quorum, error) {
 	q, err := c.pollAll(ctx, j)
+	c.introduce(ctx, q)
 	q.failOverlapping()
 	return q, err
 }
@@ -40,6 +41,7 @@ func (c *Cluster) PollAgain(ctx context.Context, q Quorum) (Quorum, error) {
 		}
 	}
 	wg.Wait()
+	c.introduce(ctx, q)
 	q.ignoreRefusedStarts()
 	q.failOverlapping()
 	return q, cmp.Or(cmp.Or(errs...), context.Cause(ctx))

@@ -151,6 +151,9 @@ func (d *Daemon) initNode(
 	config := o.nodeConfig(s, fsys, fetchers, log, d.webURL, web)
 	logEvent := config.Events
 	config.Events = func(jid string, e journal.Event) {
+		if prepared, ok := e.(journal.RecoveryPrepared); ok {
+			d.access.RecoveryPrepared(jid, prepared.First)
+		}
 		d.peerWatch.Listen(jid, e)
 		d.nodeMetrics.Listen(jid, e)
 		logEvent(jid, e)
@@ -236,7 +239,7 @@ func (d *Daemon) backgroundTasks(s *hadoopconf.JournalNode, log *slog.Logger) []
 	return []func(context.Context){
 		d.peerWatch.Run,
 		d.selfWatch.Run,
-		func(ctx context.Context) { d.access.Run(ctx, d.peers.ConfirmOwnHosts) },
+		func(ctx context.Context) { d.access.Run(ctx, d.peers.Hosts(), d.peers.ConfirmOwnHosts) },
 		func(ctx context.Context) { WarnIfUnreachable(ctx, s, d.peers, log) },
 		d.syncer.Run,
 	}

@@ -3,20 +3,26 @@ package daemon
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
@@ -320,25 +326,85 @@ func TestSecureRPCWithoutAuthorization(t *testing.T) {
 		"hadoop.security.auth_to_local", "DEFAULT", "dfs.ha.tail-edits.in-progress", "true",
 		"hadoop.proxyuser.alice.users", "*", "hadoop.proxyuser.alice.hosts", "*")
 	r.writeEdits(n)
-	calls := map[string]func(*nodetest.Client) error{
-		"format":          (*nodetest.Client).ForceFormat,
-		"startLogSegment": func(c *nodetest.Client) error { return c.StartSegment(4) },
-		"getJournaledEdits": func(c *nodetest.Client) error {
-			request := &pb.GetJournaledEditsRequestProto{Jid: c.ID(), SinceTxId: proto.Uint64(1), MaxTxns: proto.Uint32(1)}
-			return c.Call("getJournaledEdits", request, &pb.GetJournaledEditsResponseProto{})
-		},
-	}
-	for _, stranger := range []caller{{name: "alice"}, {name: "nn/other"}, {name: "alice", impersonate: "jn"}} {
-		for method, call := range calls {
-			c, err := r.dial(n, stranger)
+	open := []string{"isFormatted", "getJournalState", "getEditLogManifest", "getJournalCTime"}
+	restricted := 0
+	for method := range n.node.Protocols()[0].Methods {
+		for _, c := range []caller{{name: "alice"}, {name: "nn/other"}, {name: "alice", impersonate: "jn"}, {name: "nn/h2"}, {name: "jn/h9"}} {
+			client, err := r.dial(n, c)
 			nodetest.Must(t, err)
-			_, err = c.State()
-			nodetest.Must(t, err)
-			wantError(t, stranger.name, call(c), "may not call "+method)
+			// The request is valid for few methods, so a client that is not refused changes nothing.
+			err = client.Call(method, &pb.IsFormattedRequestProto{Jid: &pb.JournalIdProto{Identifier: proto.String("other")}}, new(emptypb.Empty))
+			refusal := "may not call " + method + ": .*use a ticket of one of these: the user jn, nn/h2@EXAMPLE.COM"
+			isRefused := regexp.MustCompile(refusal).MatchString(fmt.Sprint(err))
+			if isStranger := c.name != "nn/h2" && c.name != "jn/h9"; isRefused != (isStranger && !slices.Contains(open, method)) {
+				t.Errorf("%+v calls %s: %v", c, method, err)
+			} else if isRefused {
+				restricted++
+			}
 		}
 	}
-	for _, name := range []string{"nn/h2", "jn/h9"} {
-		c, err := r.dial(n, caller{name: name})
-		nodetest.Must(t, errors.Join(err, calls["getJournaledEdits"](c)))
+	if restricted != 3*16 {
+		t.Errorf("%d refusals", restricted)
 	}
+}
+
+// TestWaivedTicket: while the node has no key for its HTTP port, it sends edits without a ticket only to the hosts in its site files, to
+// an address from which a user with access has authenticated, and for a recovery.
+func TestWaivedTicket(t *testing.T) {
+	r := newRealm(t)
+	start := func(keys ...string) *node {
+		n := r.startNode(append(keys, "dfs.web.authentication.kerberos.keytab", r.Keytab("jn/h1"), "dfs.nameservices", "ns1",
+			"dfs.ha.namenodes.ns1", "a", "dfs.namenode.kerberos.principal", "nn/h2@EXAMPLE.COM", "dfs.namenode.rpc-address", "127.0.0.21:8020")...)
+		n.log.Await(t, nil, 1, "/getJournal sends edits to")
+		return n
+	}
+	download := func(n *node, from string, first int) (status int, text string) {
+		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
+		client := http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}
+		url := fmt.Sprintf("%s/getJournal?jid=j1&segmentTxId=%d&user.name=jn", n.webURL, first)
+		resp, err := client.Do(errtest.Value(http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil))(t))
+		nodetest.Must(t, err)
+		defer resp.Body.Close()
+		return resp.StatusCode, string(errtest.Value(io.ReadAll(resp.Body))(t))
+	}
+	want := func(n *node, from string, first, status int) {
+		t.Helper()
+		if got, text := download(n, from, first); got != status {
+			t.Errorf("txid %d from %s: %d, want %d: %.300q", first, from, got, status, text)
+		}
+	}
+
+	n := r.writeEdits(start("dfs.namenode.servicerpc-address.ns1.a", "127.0.0.22:8022",
+		"dfs.namenode.shared.edits.dir", "qjournal://127.0.0.23:"+strings.TrimPrefix(nodetest.FreePort(t), "127.0.0.1:")+"/j2"))
+	for _, known := range []string{"127.0.0.1", "127.0.0.21", "127.0.0.22", "127.0.0.23"} {
+		// The node learns the addresses in the background.
+		for end := time.Now().Add(nodetest.Timeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+			if status, _ := download(n, known, 1); status != 403 {
+				break
+			}
+		}
+		want(n, known, 1, 200)
+	}
+	const remedy = "install a working HTTP key, or else set gojn.getjournal.needs-ticket=false"
+	if status, text := download(n, "127.0.0.9", 1); status != 403 || !strings.Contains(text, remedy) {
+		t.Errorf("a stranger gets %d: %.300q", status, text)
+	}
+	n.log.Await(t, nil, 1, "HTTP request refused", "Host 127.0.0.9 is not known", "without one", remedy)
+	if resp, text := nodetest.Get(t, n.webURL+"/health"); !strings.Contains(text, `"ticketWaived": true`) || strings.Contains(text, "httpKeyError") {
+		t.Errorf("%s: %s", resp.Status, text)
+	}
+
+	writer := errtest.Value(r.dial(n, caller{}))(t)
+	writer.NewEpoch()
+	errtest.Value(writer.Prepare(1))(t)
+	want(n, "127.0.0.9", 1, 200)
+	want(n, "127.0.0.9", 2, 403)
+
+	n = start("hadoop.security.authorization", "true") // It admits only nn/h2, and only from h2.
+	wantError(t, "alice", r.call(n, caller{name: "alice"}), "not authorized")
+	want(n, "127.0.0.1", 1, 403)
+	wantError(t, "jn/h9", r.call(n, caller{name: "jn/h9"}), "not authorized")
+	want(n, "127.0.0.1", 1, 500) // The journal is not formatted.
+
+	want(r.writeEdits(start("gojn.getjournal.needs-ticket", "false")), "127.0.0.9", 1, 200)
 }

@@ -136,6 +136,8 @@ var keyTests = map[string]func(t *testing.T){
 	"hadoop.rpc.protection":                                    TestSecureRPC,
 	"hadoop.security.auth_to_local.mechanism":                  TestSecureRPC,
 	"dfs.namenode.kerberos.principal.<nameservice>.<namenode>": TestSecureDownloadAuthorization,
+	"dfs.namenode.servicerpc-address":                          TestWaivedTicket,
+	"dfs.namenode.servicerpc-address.<nameservice>.<namenode>": TestWaivedTicket,
 	"dfs.namenode.rpc-address":                                 TestSecureDownloadAuthorization,
 	"dfs.namenode.rpc-address.<nameservice>.<namenode>":        TestSecureDownloadAuthorization,
 

@@ -31,6 +31,7 @@ const (
 	Damaged            Kind = "damagedSegment"
 	LacksSegments      Kind = "lacksSegments"
 	NoTicket           Kind = "noTicket"
+	StaleHTTPKey       Kind = "staleHttpKey" // the KDC has replaced the key in the HTTP keytab
 	NoDownloads        Kind = "noDownloads"
 	Volatile           Kind = "volatile" // a reboot may erase the journal
 )
@@ -97,6 +98,8 @@ var kindTable = []kindInfo{
 	{Damaged, Minor, "damaged segment", repairOnline},
 	{LacksSegments, Minor, "lacks segments", repairOnline},
 	{NoTicket, Minor, "no Kerberos ticket", runCheck},
+	{StaleHTTPKey, Minor, "outdated HTTP keytab", Remedy{Command: runCheck.Command,
+		Note: "then install the current keytab of the HTTP principal that it names; no restart is needed"}},
 	{NoDownloads, Minor, "segment downloads fail", runCheck},
 	{Volatile, Minor, "a reboot may erase the edits", Remedy{}},
 }

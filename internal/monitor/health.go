@@ -26,12 +26,15 @@ func (r *Reporter) Health(only jnserver.Selection) health.Node {
 
 func (r *Reporter) health(only jnserver.Selection, closed map[string]inspect.ClosedJournal) health.Node {
 	r.SelfWatch.Inspect(only)
+	login := r.Access.Login()
 	h := health.Node{
-		Ready:      !r.Stopping(),
-		Release:    r.Release.String(),
-		Asked:      r.Node.Asked(),
-		Downloads:  r.Peers.Downloads(),
-		LoginError: errorText(r.Access.Login().Problem),
+		Ready:        !r.Stopping(),
+		Release:      r.Release.String(),
+		Asked:        r.Node.Asked(),
+		Downloads:    r.Peers.Downloads(),
+		LoginError:   errorText(login.Problem),
+		TicketWaived: login.TicketWaived,
+		HTTPKeyError: errorText(login.StaleHTTPKey),
 	}
 	for _, j := range r.Peers.HealthOf(only) {
 		c, isClosed := closed[j.JournalID]

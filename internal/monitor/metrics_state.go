@@ -29,6 +29,7 @@ type Scrape struct {
 	ServerCertificateExpiry, ClientCertificateExpiry, TicketExpiry time.Time
 	// LoginFails is set if /health reports a login error. It is ignored unless Kerberos is set.
 	Kerberos, LoginFails bool
+	HTTPKeyIsStale       bool
 	// FailingDownloads is the number of reachable nodes from which segments cannot be downloaded.
 	FailingDownloads int
 }

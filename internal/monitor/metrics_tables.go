@@ -60,6 +60,9 @@ var nodeMetrics = []metric[Scrape]{
 			}
 			return boolValue(s.LoginFails)
 		}),
+	gauge("gojn_http_key_stale",
+		"1 if the KDC has replaced the key in the HTTP keytab, so that known hosts get the edits without a ticket.",
+		func(s *Scrape) float64 { return boolValue(s.HTTPKeyIsStale) }),
 	gauge("gojn_downloads_failing",
 		"Number of reachable JournalNodes from which this node cannot download segments.",
 		func(s *Scrape) float64 { return float64(s.FailingDownloads) }),

@@ -25,6 +25,7 @@ func (r *Reporter) Metrics() Scrape {
 		TicketExpiry:            login.TGTExpiry,
 		Kerberos:                login.Kerberos,
 		LoginFails:              node.LoginError != "",
+		HTTPKeyIsStale:          node.HTTPKeyError != "",
 		FailingDownloads:        len(node.FailedDownloads()),
 	}
 	s.EditsCacheUsed, s.EditsCacheSize = r.Node.EditsCache()

@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"gojn/internal/base/jmx"
 	"gojn/internal/config/hadoopconf"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // Access holds the access rules of one node. It is safe for concurrent use.
@@ -37,14 +39,20 @@ func NewAccess(s *hadoopconf.JournalNode, log *slog.Logger) (r *Access, err erro
 // all group lookups before returning.
 //
 // The dialed function returns the host names that NameNodes use to reach this node, or none if the configuration lists
-// no JournalNodes. If certain is false, this node could not be identified among them, and hosts names them all.
-func (r *Access) Run(ctx context.Context, dialed func(context.Context) (hosts []string, certain bool)) {
+// no JournalNodes. If certain is false, this node could not be identified among them, and hosts names them all. The journalNodes are the
+// hosts of all configured JournalNodes.
+func (r *Access) Run(ctx context.Context, journalNodes []string, dialed func(context.Context) (hosts []string, certain bool)) {
 	var running sync.WaitGroup
 	if r.identity != nil {
 		running.Go(func() { r.identity.watch(ctx) })
 		running.Go(func() { r.http.autoPolicy.watch(ctx, dialed) })
 		running.Go(func() { runPeriodically(ctx, time.Minute, nil, func() { r.rpc.editUsers.resolve(ctx) }) })
 	}
+	var hosts []string
+	if r.http.ticket == hadoopconf.TicketAuto {
+		hosts = append(r.rpc.editUsers.hosts(), journalNodes...)
+	}
+	running.Go(func() { runPeriodically(ctx, time.Minute, nil, func() { r.rpc.knownHosts.update(ctx, hosts) }) })
 	runPeriodically(ctx, resolveInterval, nil, func() { r.rpc.retryFailedHosts(ctx) })
 	r.rpc.groups.Close()
 	running.Wait()
@@ -58,6 +66,11 @@ func (r *Access) Secure(server *hadooprpc.Server) {
 
 // HTTP returns the rules of the HTTP port.
 func (r *Access) HTTP() servlet.Access { return r.http }
+
+// RecoveryPrepared records that a NameNode has begun to recover a segment, which the other nodes may then download.
+func (r *Access) RecoveryPrepared(jid string, first storage.TxID) {
+	r.rpc.knownHosts.addRecovery(segmentID{jid, first})
+}
 
 // Reload applies the access lists, group mapping and auth_to_local rules in s to new RPC connections and HTTP requests.
 // The ACL of the HTTP administrators is not reloaded. If Reload fails, the previous rules stay in effect.
@@ -77,14 +90,23 @@ type LoginStatus struct {
 	Kerberos  bool
 	TGTExpiry time.Time // expiry of the ticket-granting ticket; zero if there is none
 	Problem   error     // see kerberos.Login.Problem
+	// TicketWaived is set while known hosts may download edits without a ticket. StaleHTTPKey is the reason if the KDC has replaced the
+	// key in the HTTP keytab, and otherwise nil.
+	TicketWaived bool
+	StaleHTTPKey error
 }
 
 // Login returns the state of the node's login. It never blocks on the KDC or the disk.
 func (r *Access) Login() LoginStatus {
-	if id := r.identity; id != nil {
-		return LoginStatus{Kerberos: true, TGTExpiry: id.login.TGTExpiry(), Problem: id.login.Problem()}
+	id := r.identity
+	if id == nil {
+		return LoginStatus{}
 	}
-	return LoginStatus{}
+	status := LoginStatus{Kerberos: true, TGTExpiry: id.login.TGTExpiry(), Problem: id.login.Problem(), TicketWaived: r.http.waivesTicket()}
+	if reason := r.http.autoPolicy.waiver(); errors.Is(reason, errHTTPKeyMismatch) {
+		status.StaleHTTPKey = reason
+	}
+	return status
 }
 
 // Bean returns Hadoop's UgiMetrics JMX bean.

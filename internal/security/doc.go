@@ -13,6 +13,7 @@
 //	http_filter.go      authentication of an HTTP request
 //	http_cookies.go     the signed cookie of an authenticated client
 //	http_autoticket.go  the automatic decision whether /getJournal requires a ticket
+//	http_knownhosts.go  the addresses that may download edits while the ticket is waived
 //
 // These files maintain the node's own identity:
 //

@@ -53,16 +53,27 @@ func (u *editUsers) resolve(ctx context.Context) {
 // Depending on the release, Hadoop compares the NameNodes' principals with either the client's full principal or its short name.
 // Both are accepted here, so that a NameNode need not be mapped to this node's short name.
 func (u *editUsers) include(principal, short string, from netip.Addr) bool {
-	if own, err := u.identity.shortName(u.identity.principal); err == nil && short == own {
-		return true
-	}
-	return slices.ContainsFunc(u.nameNodes, func(n hadoopconf.NameNode) bool {
+	return u.isOwnUser(short) || slices.ContainsFunc(u.nameNodes, func(n hadoopconf.NameNode) bool {
 		if expected, known := u.resolved.Load(n); known {
 			return expected == principal || expected == short
 		}
 		address, _ := netip.ParseAddr(n.Host)
 		return from.IsValid() && from == address.Unmap() && kerberos.WithHost(n.Principal, hostOf(principal)) == principal
 	})
+}
+
+// isOwnUser reports whether a short name is that of the node's own principal.
+func (u *editUsers) isOwnUser(short string) bool {
+	own, err := u.identity.shortName(u.identity.principal)
+	return err == nil && short == own
+}
+
+// hosts returns the hosts of the NameNodes.
+func (u *editUsers) hosts() (hosts []string) {
+	for _, n := range u.nameNodes {
+		hosts = append(hosts, n.Host, n.ServiceHost)
+	}
+	return slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
 }
 
 func hostOf(principal string) string {
@@ -85,18 +96,36 @@ func (u *editUsers) String() string {
 	return strings.Join(slices.Compact(names), ", ")
 }
 
-// stateMethods are the methods of QJournalProtocol that neither change a journal nor return edits.
-var stateMethods = []string{"isFormatted", "getJournalState", "getEditLogManifest", "getJournalCTime", "canRollBack"}
+// stateMethods are the methods of QJournalProtocol that neither change a journal nor return edits. canRollBack is not among them, because
+// a NameNode that gets a yes rolls back its own directories before it calls doRollback.
+var stateMethods = []string{"isFormatted", "getJournalState", "getEditLogManifest", "getJournalCTime"}
 
-// restrict implements hadooprpc.Config.Restrict. It judges the principal that has authenticated, not a user whom it impersonates.
-func (a *rpcAccess) restrict(id hadooprpc.Identity) func(protocol, method string) error {
+// methodsBeforeDownload are the calls by which a NameNode, a JournalNode or a command learns what it can download.
+var methodsBeforeDownload = []string{"getEditLogManifest", "getEditLogManifestFromJournal", "getJournalState"}
+
+// editUserOf returns the principal that has authenticated, not a user whom it impersonates, and whether it has access to edits.
+func (a *rpcAccess) editUserOf(id hadooprpc.Identity) (principal string, from netip.Addr, hasAccess bool) {
 	principal, short := id.User, id.ShortUser
 	if id.RealUser != "" {
 		principal = id.RealUser
-		short, _ = a.shortName(principal) // authorize has checked the name
+		short, _ = a.shortName(principal) // The server has checked the name.
 	}
-	from, _ := netip.ParseAddr(id.Address)
-	if a.editUsers.include(principal, short, from.Unmap()) {
+	from, _ = netip.ParseAddr(id.Address)
+	return principal, from, a.editUsers.include(principal, short, from.Unmap())
+}
+
+// restrict implements hadooprpc.Config.Restrict. It also keeps a caller's address known, because a connection may outlast callerLifetime.
+func (a *rpcAccess) restrict(id hadooprpc.Identity) func(protocol, method string) error {
+	principal, from, hasAccess := a.editUserOf(id)
+	switch {
+	case hasAccess:
+		return func(_, method string) error {
+			if slices.Contains(methodsBeforeDownload, method) {
+				a.knownHosts.addCaller(principal, from)
+			}
+			return nil
+		}
+	case a.lists.Load().policy != nil: // The service ACLs have admitted the client.
 		return nil
 	}
 	return func(protocol, method string) error {
@@ -104,7 +133,8 @@ func (a *rpcAccess) restrict(id hadooprpc.Identity) func(protocol, method string
 			return nil
 		}
 		err := fmt.Errorf("user %s may not call %s: it is neither a NameNode in the JournalNode's site files "+
-			"(dfs.namenode.kerberos.principal) nor the JournalNode's own user", hadooprpc.ShownName(principal), method)
+			"(dfs.namenode.kerberos.principal) nor the JournalNode's own user; use a ticket of one of these: %s",
+			hadooprpc.ShownName(principal), method, a.editUsers)
 		a.logResult(slog.LevelWarn, id.Address, err.Error())
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 
 const (
 	openEditsWarning = "/getJournal sends edits to every client that writes user.name into the URL, as the Java JournalNode does"
+	waiverWarning    = "/getJournal sends edits to the known hosts without a ticket"
 	// The node tests its HTTP key every keyTestInterval, and waits at least minKeyTestPause between two tests.
 	keyTestInterval = time.Minute
 	minKeyTestPause = 2 * time.Second
@@ -37,15 +38,15 @@ type httpKeys struct {
 // accepted.
 //
 // Requiring a ticket that NameNodes cannot obtain would make the next NameNode that becomes active abort, while
-// requiring none lets anyone read the edits. As a compromise, a ticket is required if the keytab has a key for the host
+// requiring none lets anyone on the known hosts read the edits. As a compromise, a ticket is required if the keytab has a key for the host
 // name that NameNodes dial, unless a test against the KDC proves the key unusable. A failed login or an unresponsive
 // KDC leaves the decision unchanged.
 type autoTicketPolicy struct {
 	httpKeys
 	log *slog.Logger
 
-	waived       atomic.Bool
-	decided      chan struct{} // closed after the first decision, or when watch returns
+	reason       atomic.Pointer[error] // why the ticket is waived; see waiver
+	decided      chan struct{}         // closed after the first decision, or when watch returns
 	markDecided  func()
 	retest       chan struct{}
 	keyErr       error // why the last conclusive key test failed, or nil; used only by the watch goroutine
@@ -68,7 +69,15 @@ func (p *autoTicketPolicy) isWaived(ctx context.Context) bool {
 	case <-p.decided:
 	case <-ctx.Done():
 	}
-	return p.waived.Load()
+	return p.waiver() != nil
+}
+
+// waiver returns the reason why the ticket is waived, or nil. It does not block.
+func (p *autoTicketPolicy) waiver() error {
+	if p == nil || p.reason.Load() == nil {
+		return nil
+	}
+	return *p.reason.Load()
 }
 
 // onTicketRejected schedules an early key test if err shows that a client's ticket was rejected for lack of the right
@@ -129,12 +138,12 @@ var errHTTPKeyMismatch = errors.New("this node's HTTP keytab cannot decrypt a ti
 // setWaiver waives the ticket for /getJournal if reason is not nil, and requires the ticket otherwise. It logs each
 // change.
 func (p *autoTicketPolicy) setWaiver(reason error) {
-	p.waived.Store(reason != nil)
+	p.reason.Store(&reason)
 	p.markDecided()
 	if text := fmt.Sprint(reason); text != p.loggedReason {
 		p.loggedReason = text
 		if reason != nil {
-			p.log.Warn(openEditsWarning+": NameNodes cannot authenticate to the HTTP port with Kerberos", "error", reason)
+			p.log.Warn(waiverWarning+": NameNodes cannot authenticate to the HTTP port with Kerberos", "error", reason)
 		} else {
 			p.log.Info("/getJournal requires a Kerberos ticket, although hadoop.http.authentication.type is simple; " +
 				"gojn.getjournal.needs-ticket=false disables this requirement")

@@ -74,11 +74,11 @@ func (f *HTTPFilter) Authenticate(w http.ResponseWriter, r *http.Request) (HTTPU
 }
 
 func (f *HTTPFilter) authenticateByTicket(w http.ResponseWriter, r *http.Request) (HTTPUser, *HTTPRefusal) {
-	scheme, text, _ := strings.Cut(strings.TrimSpace(r.Header.Get("Authorization")), " ")
-	if !strings.EqualFold(scheme, negotiate) {
+	token, found := tokenOf(r)
+	if !found {
 		return HTTPUser{}, f.challenge(w, r, negotiate)
 	}
-	u, reply, err := f.accept(strings.TrimSpace(text))
+	u, reply, err := f.accept(token)
 	if err != nil {
 		if f.OnRefused != nil {
 			f.OnRefused(r, err)
@@ -91,6 +91,21 @@ func (f *HTTPFilter) authenticateByTicket(w http.ResponseWriter, r *http.Request
 		w.Header().Set("WWW-Authenticate", negotiate+" "+base64.StdEncoding.EncodeToString(reply))
 	}
 	return u, nil
+}
+
+func tokenOf(r *http.Request) (token string, found bool) {
+	scheme, token, _ := strings.Cut(strings.TrimSpace(r.Header.Get("Authorization")), " ")
+	return strings.TrimSpace(token), strings.EqualFold(scheme, negotiate)
+}
+
+// holderOf returns the user whose valid ticket r carries, without asking for one. A nil filter accepts no ticket.
+func (f *HTTPFilter) holderOf(r *http.Request) (HTTPUser, bool) {
+	token, found := tokenOf(r)
+	if f == nil || !found {
+		return HTTPUser{}, false
+	}
+	u, _, err := f.accept(token)
+	return u, err == nil
 }
 
 func (f *HTTPFilter) accept(text string) (u HTTPUser, reply []byte, err error) {

@@ -93,6 +93,7 @@ func newSecureHandler(t *testing.T, release compat.Release, keys ...string) (*ht
 	if a.autoPolicy != nil {
 		a.autoPolicy.setWaiver(errHTTPKeyMismatch)
 	}
+	a.knownHosts.update(t.Context(), []string{"127.0.0.1"})
 	form := servlet.Hadoop34
 	if release == compat.Hadoop27 {
 		form = servlet.Hadoop27
@@ -102,8 +103,12 @@ func newSecureHandler(t *testing.T, release compat.Release, keys ...string) (*ht
 }
 
 func sendRequest(h http.Handler, method, url string, headers ...string) *httptest.ResponseRecorder {
+	return sendRequestFrom("127.0.0.1", h, method, url, headers...)
+}
+
+func sendRequestFrom(host string, h http.Handler, method, url string, headers ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, url, nil)
-	r.RemoteAddr = "127.0.0.1:9"
+	r.RemoteAddr = host + ":9"
 	for i := 0; i+1 < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
@@ -405,34 +410,38 @@ func accessStatus(h http.Handler, url string, headers ...string) int {
 	return http.StatusOK
 }
 
-// TestLogPages: with hadoop.security.authorization only administrators see /logs and change levels. That holds without
-// Kerberos too. Prometheus reads /metrics without a ticket.
+// TestLogPages: with Kerberos, /logs and /logLevel need an administrator's ticket, whatever applies to other pages. Without a list of
+// administrators, the node's own user is one. Without Kerberos, hadoop.security.authorization closes them.
 func TestLogPages(t *testing.T) {
-	keys := []string{"dfs.cluster.administrators", "ann", "hadoop.http.authentication.type", "kerberos", "hadoop.security.authorization"}
-	_, closed, _ := newSecureHandler(t, compat.Hadoop34, append(keys, "true")...)
-	_, open, _ := newSecureHandler(t, compat.Hadoop34, append(keys, "false")...)
-	settings, _, g, log := secureSettings(t, compat.Hadoop34, append(keys, "true")...)
-	a, err := newHTTPAccess(settings, nil, g, logger(log))
-	nodetest.Must(t, err)
-	simple := servlet.NewHandler(servlet.Config{Journals: emptyJournal{}, Access: a})
+	const admins, keytab = "dfs.cluster.administrators", "dfs.web.authentication.kerberos.keytab"
+	type answers [4]int // to the tickets of ann and jn, and to those names in the URL
 	for _, c := range []struct {
-		page                    string
-		ann, cat, byCat, nobody int // by ticket; without authorization; without Kerberos
+		keys []string
+		want answers
 	}{
-		{"/logs", 200, 403, 200, 403},
-		{"/logs/", 200, 403, 200, 403},
-		{"/logs/a/b.log", 200, 403, 200, 403},
-		{"/logLevel?log=root&level=DEBUG", 200, 403, 200, 403},
-		{"/jmx", 200, 200, 200, 200},
+		{nil, answers{403, 200, 401, 401}},
+		{[]string{admins, " "}, answers{403, 200, 401, 401}},
+		{[]string{admins, "ann"}, answers{200, 403, 401, 401}},
+		{[]string{admins, "*"}, answers{200, 200, 401, 401}},
+		{[]string{admins, "ann", "hadoop.security.authorization", "true"}, answers{200, 403, 401, 401}},
+		{[]string{admins, "ann", "hadoop.http.authentication.type", "kerberos"}, answers{200, 403, 401, 401}},
+		{[]string{admins, "ann", "gojn.getjournal.needs-ticket", "false"}, answers{200, 403, 401, 401}},
+		{[]string{admins, "*", keytab, "/not/there"}, answers{403, 403, 403, 403}},
+		{[]string{admins, "ann", "hadoop.security.authentication", "simple"}, answers{200, 200, 200, 200}},
+		{[]string{admins, "ann", "hadoop.security.authentication", "simple", "hadoop.security.authorization", "true",
+			"dfs.namenode.kerberos.principal", ""}, answers{403, 403, 200, 403}},
 	} {
-		got := []int{accessStatus(closed, c.page, ticketHeader("ann@EXAMPLE.COM")...), accessStatus(closed, c.page, ticketHeader("cat@EXAMPLE.COM")...),
-			accessStatus(open, c.page, ticketHeader("cat@EXAMPLE.COM")...), accessStatus(simple, c.page)}
-		if want := []int{c.ann, c.cat, c.byCat, c.nobody}; !slices.Equal(got, want) {
-			t.Errorf("%s: %d, want %d", c.page, got, want)
+		_, h, _ := newSecureHandler(t, compat.Hadoop34, c.keys...) // The ticket is waived if it can be.
+		for _, page := range []string{"/logs?", "/logs/?", "/logs/a/b.log?", "/logLevel?log=root&level=DEBUG"} {
+			got := answers{accessStatus(h, page, ticketHeader("ann@EXAMPLE.COM")...), accessStatus(h, page, ticketHeader("jn/h@EXAMPLE.COM")...),
+				accessStatus(h, page+"&user.name=ann"), accessStatus(h, page+"&user.name=jn")}
+			if got != c.want {
+				t.Errorf("%q, %s: %d, want %d", c.keys, page, got, c.want)
+			}
 		}
-	}
-	if got := accessStatus(closed, "/metrics"); got != 200 {
-		t.Errorf("/metrics without a ticket: %d", got)
+		if got := accessStatus(h, "/metrics"); got != 200 {
+			t.Errorf("%q, /metrics without a ticket: %d", c.keys, got)
+		}
 	}
 }
 

@@ -25,7 +25,9 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 	a := &httpAccess{
 		mayConnect:    rpc.mayUseHTTP,
 		adminsOnly:    s.Security.AdminsOnly,
-		logsAdminOnly: s.Authorization.Enabled,
+		logsAdminOnly: s.Authorization.Enabled || id != nil,
+		hasAdmins:     strings.TrimSpace(s.Security.Administrators.Value) != "",
+		knownHosts:    rpc.knownHosts,
 		admins:        authorize.ParseACL(s.Security.Administrators.Value),
 		groups:        rpc.groupsOf,
 		log:           log,
@@ -54,16 +56,20 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 	a.shortName = id.shortName
 	a.editUsers = rpc.editUsers
 	a.nameFilter = byName
-	required := web.Kerberos || web.EditsNeedTicket == hadoopconf.TicketAlways
-	if required || web.EditsNeedTicket == hadoopconf.TicketAuto {
-		if err := a.acceptTickets(s, id, cookies, required); err != nil {
-			if required {
-				return nil, err
-			}
-			log.Warn(openEditsWarning+": the node has no usable HTTP keytab to verify Kerberos tickets", "error", err)
-		}
-	} else {
+	a.ticket = web.EditsNeedTicket
+	if web.Kerberos {
+		a.ticket = hadoopconf.TicketAlways
+	}
+	err = a.acceptTickets(s, id, cookies, a.ticket == hadoopconf.TicketAlways)
+	switch {
+	case a.ticket == hadoopconf.TicketNever:
 		log.Warn(openEditsWarning + ": gojn.getjournal.needs-ticket is false")
+	case err != nil && a.ticket == hadoopconf.TicketAlways:
+		return nil, err
+	case err != nil:
+		log.Warn(waiverWarning+": the node has no usable HTTP keytab to verify Kerberos tickets", "error", err)
+	case a.ticket == hadoopconf.TicketAuto:
+		a.autoPolicy = newAutoTicketPolicy(a.keys, a.log)
 	}
 	switch {
 	case web.Kerberos:
@@ -118,16 +124,13 @@ func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cook
 	acceptor := id.newAcceptor(keytab, serves)
 	a.ticketFilter = &HTTPFilter{Kind: Kerberos, Cookies: cookies, Accept: ticketAuthenticator(acceptor, id.shortName),
 		OnRefused: func(r *http.Request, err error) {
-			a.logRefusal(r, "ticket", err.Error()) // a fixed cause, since timestamps in err would defeat the rate limit
+			a.logRefusal(r, "ticket", err.Error(), allowRemedy) // a fixed cause, since timestamps in err would defeat the rate limit
 			a.autoPolicy.onTicketRejected(err)
 		}}
 	if web.Knox {
 		a.ticketFilter.Kind = AltKerberos
 	}
 	a.keys = httpKeys{keytab, s.RPC.Address.Host, newKeyTest(acceptor, id.login.Negotiate)}
-	if !required {
-		a.autoPolicy = newAutoTicketPolicy(a.keys, a.log)
-	}
 	return nil
 }
 

@@ -24,6 +24,7 @@ const maxLogKeys = 1000
 type rpcAccess struct {
 	identity    *identity
 	editUsers   *editUsers // nil without Kerberos
+	knownHosts  *knownHosts
 	lists       atomic.Pointer[accessLists]
 	log         *slog.Logger
 	limitedLog  *logging.Limited
@@ -36,6 +37,7 @@ type rpcAccess struct {
 func newRPCAccess(s *hadoopconf.JournalNode, id *identity, log *slog.Logger) (*rpcAccess, error) {
 	a := &rpcAccess{
 		identity:   id,
+		knownHosts: newKnownHosts(),
 		log:        log,
 		limitedLog: logging.NewLimited(logging.Named(log, logging.Authorization), time.Minute, maxLogKeys, time.Now),
 	}
@@ -71,9 +73,7 @@ func (a *rpcAccess) install(server *hadooprpc.Server) {
 	server.Confine = a.lists.Load().policy != nil
 	if a.identity != nil {
 		server.Shared = allowedOnInterQJournal
-		if !server.Confine {
-			server.Restrict = a.restrict
-		}
+		server.Restrict = a.restrict
 	}
 }
 
@@ -89,6 +89,11 @@ func allowedOnInterQJournal(connection, protocol, method string) bool {
 // Server.Connection.authorizeConnection). Java rejects ProtocolMetaInfo connections because that protocol has no ACL.
 // They are allowed here, because the node uses them to check its own liveness.
 func (a *rpcAccess) authorize(ctx context.Context, id hadooprpc.Identity) error {
+	if a.identity != nil {
+		if principal, from, hasAccess := a.editUserOf(id); hasAccess {
+			a.knownHosts.addCaller(principal, from) // A command's user may download edits, although the ACLs below refuse it.
+		}
+	}
 	lists := a.lists.Load()
 	addr, _ := netip.ParseAddr(id.Address) // an invalid address matches only the host list "*"
 	// ShownName truncates overlong names for the log. ACLs are matched against the short names, which stay intact.

@@ -3,6 +3,8 @@ package security
 import (
 	"context"
 	"fmt"
+
+	"gojn/internal/config/hadoopconf"
 )
 
 // A CheckResult is the result of one step of TryTickets.
@@ -32,8 +34,8 @@ func (r *Access) TryTickets(ctx context.Context, dialed func(context.Context) ([
 		Err:    err,
 		Remedy: "NameNodes would be refused: install the current keytab",
 	})
-	if r.http.ticketFilter == nil {
-		return list // NewRules has logged why the HTTP port accepts no tickets
+	if r.http.ticketFilter == nil || r.http.ticket == hadoopconf.TicketNever {
+		return list // NewAccess has logged why downloads need no ticket
 	}
 	own := r.http.keys
 	web := CheckResult{
@@ -41,7 +43,7 @@ func (r *Access) TryTickets(ctx context.Context, dialed func(context.Context) ([
 		Remedy:   "NameNodes would be unable to read edits: install a keytab with the HTTP principal's current key",
 	}
 	if web.Optional {
-		web.Remedy = openEditsWarning
+		web.Remedy = waiverWarning + ", so any user of those hosts can read them: install a keytab with that principal's current key"
 	}
 	names, certain := dialed(ctx)
 	if !certain && !web.Optional { // A new node is in no list yet, and will be dialed by its own name.

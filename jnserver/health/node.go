@@ -28,6 +28,10 @@ type Node struct {
 	Downloads []Download `json:"downloads,omitempty"`
 	// LoginError explains why the node cannot obtain its Kerberos ticket.
 	LoginError string `json:"loginError,omitempty"`
+	// TicketWaived is set while /getJournal answers known hosts without a ticket.
+	TicketWaived bool `json:"ticketWaived,omitempty"`
+	// HTTPKeyError is set if the reason for that is a key that the KDC has replaced.
+	HTTPKeyError string `json:"httpKeyError,omitempty"`
 	// Faults is the result of [Node.AllFaults]. The handler sets it.
 	Faults fault.List `json:"faults,omitempty"`
 }
@@ -61,6 +65,9 @@ func (h Node) AllFaults() (list fault.List) {
 func (h Node) OwnFaults() (list fault.List) {
 	if h.LoginError != "" {
 		list = append(list, fault.NoTicket.Errorf("no Kerberos ticket: %s", h.LoginError))
+	}
+	if h.HTTPKeyError != "" {
+		list = append(list, fault.StaleHTTPKey.Errorf("the KDC has replaced the HTTP key, so install the current keytab: %s", h.HTTPKeyError))
 	}
 	for _, d := range h.FailedDownloads() {
 		list = append(list, fault.NoDownloads.Errorf("cannot download segments from %s: %s", d.Node, d.Error))

@@ -98,6 +98,17 @@ func New(cfg Config) *Peers {
 	return p
 }
 
+// Hosts returns the hosts of all configured nodes.
+func (p *Peers) Hosts() (hosts []string) {
+	for _, q := range p.nodeLists {
+		for _, n := range q.nodes {
+			hosts = append(hosts, n.Host)
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}
+
 // OwnHosts returns the host names under which the configured journals list this node, and true. If it cannot find this
 // node in any list, for example behind NAT, it returns all configured hosts and false.
 func (p *Peers) OwnHosts(ctx context.Context) (hosts []string, certain bool) {

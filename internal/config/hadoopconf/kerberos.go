@@ -66,6 +66,14 @@ var (
 		Name: "dfs.namenode.rpc-address.<nameservice>.<namenode>",
 		Doc:  "The same for one NameNode, or without `.<namenode>` for a nameservice that has only one.",
 	}, conffile.Text)
+	serviceAddress = newKey(kerberosKeys, Key{
+		Name: "dfs.namenode.servicerpc-address",
+		Doc:  "Like the host of `dfs.namenode.rpc-address`, its host is [known](security.md#the-http-port) while the ticket is waived.",
+	}, conffile.Text)
+	perServiceAddress = newKey(kerberosKeys, Key{
+		Name: "dfs.namenode.servicerpc-address.<nameservice>.<namenode>",
+		Doc:  "The same for one NameNode, or without `.<namenode>` for a nameservice that has only one.",
+	}, conffile.Text)
 	defaultFS = newKey(kerberosKeys, Key{
 		Name: "fs.defaultFS", Default: "file:///", File: CoreDefault,
 		Doc: "See `dfs.namenode.rpc-address`.",
@@ -115,9 +123,9 @@ func (s Security) LoadKrb5Conf() (*krb5conf.Config, error) {
 	return krb5conf.Load(krb5conf.DefaultPath(os.Getenv), krb5conf.Options{Fixed: s.Krb5Override})
 }
 
-// A NameNode holds a NameNode's principal, which may contain _HOST, and the host of its RPC address, which is empty if
-// unknown.
-type NameNode struct{ Principal, Host string }
+// A NameNode holds a NameNode's principal, which may contain _HOST, and the hosts of its RPC addresses for clients and for
+// services, which are empty if unknown.
+type NameNode struct{ Principal, Host, ServiceHost string }
 
 func (r *reader) security() Security {
 	r.secure = r.kerberosEnabled()
@@ -224,6 +232,10 @@ func (r *reader) nameNodes() []NameNode {
 			rpcAddress := cmp.Or(addressKey.read(r), defaultFS.read(r))
 			if a, err := conffile.ParseSocketAddress(rpcAddress, 0); err == nil {
 				n.Host = a.Host
+			}
+			serviceKey := r.mostSpecificKey(serviceAddress, perServiceAddress, nameservice, id)
+			if a, err := conffile.ParseSocketAddress(serviceKey.read(r), 0); err == nil {
+				n.ServiceHost = a.Host
 			}
 			if n.Principal != "" && !slices.Contains(nodes, n) {
 				nodes = append(nodes, n)

@@ -85,16 +85,16 @@ func TestKey_Security(t *testing.T) {
 			{[]string{"hadoop.security.auth_to_local", "\n    " + rules + "\n"}, func(s *security) { s.AuthToLocal = commandLineSetting("hadoop.security.auth_to_local", rules) }},
 			{[]string{"hadoop.security.auth_to_local.mechanism", "MIT"}, func(s *security) { s.AuthToLocalMechanism = "mit" }},
 			// DFSUtil.getAllNnPrincipals.
-			{[]string{keyNameNode, "nn/_HOST@X"}, func(s *security) { s.NameNodes = []hadoopconf.NameNode{{"nn/_HOST@X", ""}} }},
+			{[]string{keyNameNode, "nn/_HOST@X"}, func(s *security) { s.NameNodes = []hadoopconf.NameNode{{Principal: "nn/_HOST@X", Host: ""}} }},
 			{append(slices.Clone(ha), keyNameNode, "nn/_HOST@X"),
 				func(s *security) {
-					s.NameNodes = []hadoopconf.NameNode{{"nn/_HOST@X", "h1"}, {"nn/_HOST@X", "h2"}, {"nn/_HOST@X", "h3"}}
+					s.NameNodes = []hadoopconf.NameNode{{Principal: "nn/_HOST@X", Host: "h1"}, {Principal: "nn/_HOST@X", Host: "h2"}, {Principal: "nn/_HOST@X", Host: "h3"}}
 				}},
 			{append(slices.Clone(ha), keyNameNode+".ns1", "n1/_HOST@X", keyNameNode+".ns1.b", "n2/h@X", keyRPCAddress, "h4:1", "dfs.internal.nameservices", "ns2"),
-				func(s *security) { s.NameNodes = []hadoopconf.NameNode{{"n1/_HOST@X", "h1"}, {"n2/h@X", "h2"}} }},
+				func(s *security) { s.NameNodes = []hadoopconf.NameNode{{Principal: "n1/_HOST@X", Host: "h1"}, {Principal: "n2/h@X", Host: "h2"}} }},
 			{[]string{"dfs.nameservices", "ns1", keyNameNode, "nn/_HOST@X", keyRPCAddress, "h4:1"},
-				func(s *security) { s.NameNodes = []hadoopconf.NameNode{{"nn/_HOST@X", "h4"}} }},
-			{[]string{"dfs.nameservices", "ns1", keyNameNode, "nn/_HOST@X"}, func(s *security) { s.NameNodes = []hadoopconf.NameNode{{"nn/_HOST@X", ""}} }},
+				func(s *security) { s.NameNodes = []hadoopconf.NameNode{{Principal: "nn/_HOST@X", Host: "h4"}} }},
+			{[]string{"dfs.nameservices", "ns1", keyNameNode, "nn/_HOST@X"}, func(s *security) { s.NameNodes = []hadoopconf.NameNode{{Principal: "nn/_HOST@X", Host: ""}} }},
 		} {
 			j, warnings, err := tryRead(t, r, kerberos(c.set...)...)
 			if err != nil || len(warnings) > 0 {

@@ -77,7 +77,6 @@ var unusedKeys = &section{title: "Keys without effect", keys: withStatus(Unused,
 		Doc: "For delegation tokens, which JournalNodes do not accept."},
 	{Name: "hadoop.security.credential.*", Doc: "In the site files, these keys apply only to LDAP passwords."},
 	{Name: "security.<protocol>.acl", Doc: "For protocols that a JournalNode does not serve."},
-	{Name: "dfs.namenode.servicerpc-address*", Doc: "For NameNodes and DataNodes."},
 	{Name: "dfs.nameservice.id", Doc: "For NameNodes."},
 	{Name: "dfs.qjournal.*", Doc: "Timeouts and queues of NameNodes."},
 })}

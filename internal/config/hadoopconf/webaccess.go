@@ -38,7 +38,7 @@ var (
 	getJournalNeedsTicket = newKey(httpAuthKeys, Key{
 		Name: "gojn.getjournal.needs-ticket", Default: "auto", In27: NotIn27,
 		Doc: "Whether `/getJournal` needs a ticket with `simple`. `auto`: if NameNodes [can get " +
-			"one](security.md#the-http-port), and always before release 3.3. `true`: always. `false`: never, so that " +
+			"one](security.md#the-http-port), and otherwise from unknown hosts; always before release 3.3. `true`: always. `false`: never, so that " +
 			"anyone who adds `user.name=hdfs` to the URL gets the edits, as with the Java JournalNode since 3.3.",
 	}, conffile.OneOf(string(TicketAuto), string(TicketAlways), string(TicketNever)))
 	httpPrincipal = newKey(httpAuthKeys, Key{
@@ -88,8 +88,8 @@ var (
 	}, conffile.Boolean)
 	administrators = newKey(httpAuthKeys, Key{
 		Name: "dfs.cluster.administrators", File: HDFSDefault,
-		Doc: "The admin ACL, which guards `/logs` and `/logLevel` if authorization is enabled: `user1,user2 " +
-			"group1,group2`, or `*` for everyone.",
+		Doc: "The admin ACL, which guards `/logs` and `/logLevel` with Kerberos or authorization: `user1,user2 " +
+			"group1,group2`, or `*` for everyone. With Kerberos, an empty ACL admits the node's own user there.",
 	}, conffile.Verbatim)
 	staticUser = newKey(httpAuthKeys, Key{
 		Name: "hadoop.http.staticuser.user", Default: "dr.who", File: CoreDefault,
