@@ -49,14 +49,24 @@
     - name: Find the roles of each host
       ansible.builtin.include_tasks: "{{ 'restoreroles.yml' if 'namenode' in gojn_roles_by_group else 'none.yml' }}"
 
-    - name: Check that the inventory has the first NameNode # noqa: run-once[task]
+    - name: Note them
+      ansible.builtin.set_fact:
+        gojn_host_roles: "{{ gojn_roles_by_group + [gojn_namenode_role | default('')] }}"
+
+    # A misspelled group would leave its daemons running.
+    - name: Check that each step has a host # noqa: run-once[task]
       run_once: true
+      vars:
+        gojn_all_roles: "{{ ansible_play_hosts | map('extract', hostvars, 'gojn_host_roles') | flatten }}"
+        gojn_missing: >-
+          {{ gojn_restore_steps | rejectattr('role', 'eq', 'other') | rejectattr('role', 'in', gojn_all_roles)
+             | map(attribute='where') | unique | list }}
       ansible.builtin.assert:
-        that: >-
-          'first' not in gojn_restore_steps | map(attribute='role') or
-          ansible_play_hosts | map('extract', hostvars) | selectattr('gojn_namenode_role', 'defined')
-          | selectattr('gojn_namenode_role', 'eq', 'first') | list | length == 1
-        fail_msg: No single host of the NameNodes' group is the one that is to get the restored directory.
+        that:
+          - gojn_missing | length == 0
+          - gojn_all_roles | select('eq', 'first') | list | length < 2
+        fail_msg: >-
+          The inventory's groups have no host for {{ gojn_missing | join(', ') or 'the other NameNodes: two hosts have the same ID' }}.
         quiet: true
 
     - name: Run each step

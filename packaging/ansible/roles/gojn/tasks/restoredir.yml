@@ -1,6 +1,6 @@
 ---
-# The directory has the keys of delegation tokens, so each copy on the way is private and is removed. Ansible reads a file that it fetches as
-# root into memory, so the archive is given to the user who logs in.
+# The directory has the keys of delegation tokens, so each copy on the way is private and is removed. Ansible reads a file that it fetches
+# as root into memory, so the archive is given to the user who logs in.
 - name: Copy the restored directory through the control node
   block:
     - name: Create a private directory on the control node

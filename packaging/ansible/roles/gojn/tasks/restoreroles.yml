@@ -18,5 +18,6 @@
   register: gojn_restored_dir
 
 - name: Copy it if this host needs it
-  ansible.builtin.include_tasks: >-
-    {{ 'restoredir.yml' if gojn_namenode_role == 'first' and gojn_restore == 'begin' and not gojn_restored_dir.stat.exists else 'none.yml' }}
+  vars:
+    gojn_needs_dir: "{{ gojn_namenode_role == 'first' and gojn_restore == 'begin' and not gojn_restored_dir.stat.exists }}"
+  ansible.builtin.include_tasks: "{{ 'restoredir.yml' if gojn_needs_dir else 'none.yml' }}"

@@ -58,5 +58,5 @@ gojn_run_script: |-
   export HADOOP_CONF_DIR HADOOP_USER_NAME={{ gojn_superuser | quote }}
   {% endif %}
   {{ gojn_login if gojn_role == 'namenode' else '' }}
-  JOURNALNODE_UNIT={{ gojn_journalnode_unit | quote }} NAMENODE_UNIT={{ gojn_namenode_unit | quote }} ZKFC_UNIT={{ gojn_zkfc_unit | quote }} \
-    DATANODE_UNIT={{ gojn_datanode_unit | quote }} bash {{ gojn_script | quote }}
+  JOURNALNODE_UNIT={{ gojn_journalnode_unit | quote }} NAMENODE_UNIT={{ gojn_namenode_unit | quote }} \
+    ZKFC_UNIT={{ gojn_zkfc_unit | quote }} DATANODE_UNIT={{ gojn_datanode_unit | quote }} bash {{ gojn_script | quote }}
