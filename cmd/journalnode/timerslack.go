@@ -4,6 +4,7 @@ import (
 	"os"
 	"runtime"
 	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -28,8 +29,37 @@ func restartWithTimerSlack() {
 	if slack, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); err != nil || slack >= timerSlack {
 		return
 	}
-	program, err := os.Executable()
-	if err == nil && unix.Prctl(unix.PR_SET_TIMERSLACK, timerSlack, 0, 0, 0) == nil {
-		_ = syscall.Exec(program, os.Args, append(os.Environ(), restartedVariable+"=yes")) // The node also works without the slack.
+	path := startedPath()
+	if !isOwnProgram(path) {
+		return
 	}
+	var openFiles syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &openFiles) != nil || unix.Prctl(unix.PR_SET_TIMERSLACK, timerSlack, 0, 0, 0) != nil {
+		return
+	}
+	_ = syscall.Exec(path, os.Args, append(os.Environ(), restartedVariable+"=yes")) // The node also works without the slack.
+
+	// Exec has lowered the limit to what it was before Go's runtime raised it. The node warns if it remains low.
+	_ = syscall.Setrlimit(syscall.RLIMIT_NOFILE, &openFiles)
+}
+
+// startedPath returns the path that was passed to execve, or "" if it is unknown. The kernel names the process after that path, which may
+// be a link, and may differ from os.Args[0].
+func startedPath() string {
+	const atExecFn = 31 // AT_EXECFN in getauxval(3), the address of a string
+
+	vector, _ := unix.Auxv()
+	for _, entry := range vector {
+		if entry[0] == atExecFn {
+			return unix.BytePtrToString(*(**byte)(unsafe.Pointer(&entry[1])))
+		}
+	}
+	return ""
+}
+
+// isOwnProgram reports whether path still leads to the program that this process is running.
+func isOwnProgram(path string) bool {
+	found, errFound := os.Stat(path)
+	running, errRunning := os.Stat("/proc/self/exe")
+	return errFound == nil && errRunning == nil && os.SameFile(found, running)
 }
