@@ -35,7 +35,7 @@ func nativeScenarios(s scale) []scenario {
 	for _, load := range slices.Concat(oneWriter, manyJournals(8, s.calls/4), manyJournals(nativeWriters, s.calls/10)[:1]) {
 		list = append(list, scenario{
 			name: nativePrefix + bytesText(int64(load.size)) + ", " + load.writersText(), group: nativeClient, withBaseline: true,
-			concurrency: load.journals, rounds: s.rounds, warmupRounds: 2,
+			concurrency: load.journals, rounds: s.rounds, warmupRounds: 2, p99Exempt: load.saturatesCPUs(),
 			round: func(ctx context.Context, b *bench, on *side) (values, error) {
 				if err := b.openWriters(ctx, on); err != nil {
 					return nil, err

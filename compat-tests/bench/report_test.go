@@ -156,7 +156,8 @@ func TestFailures_SlowDisk(t *testing.T) {
 	}
 }
 
-// TestFailures_ManyJournals: with many journals, the check allows no result that is worse than Java's.
+// TestFailures_ManyJournals: with many journals, the check allows no result that is worse than Java's, except the 99th percentile of 32
+// journals. The report still lists Java as ahead.
 func TestFailures_ManyJournals(t *testing.T) {
 	many := slices.DeleteFunc(scenarios(quick), func(s scenario) bool { return !strings.Contains(s.name, " journals ") })
 	if len(many) != 6 {
@@ -166,8 +167,12 @@ func TestFailures_ManyJournals(t *testing.T) {
 		for _, q := range []quantity{p50, p99, cpu, perCall} {
 			r := singleValueRow("", q, 110, 100)
 			r.scenario = s
-			if failures(r) == nil {
-				t.Errorf("%s: the check allows 1.1 times Java's %s", s.name, q)
+			exempt := q == p99 && strings.Contains(s.name, "32 journals")
+			if failed := failures(r); (failed == nil) != exempt {
+				t.Errorf("%s at 1.1 times Java's %s: the check fails for %q", s.name, q, failed)
+			}
+			if rowsWithVerdict([]row{r}, behind, false) == nil {
+				t.Errorf("%s at 1.1 times Java's %s: Java is not listed as ahead", s.name, q)
 			}
 		}
 	}

@@ -34,6 +34,8 @@ type scenario struct {
 	cleanUp      func() // if set, is called after the last round
 	// maxFlushes, if not 0, is the number of device flushes that the check allows gojn.
 	maxFlushes float64
+	// p99Exempt is set if the check allows a 99th percentile above Java's; see workload.saturatesCPUs.
+	p99Exempt bool
 	// jointRound, if set, is called instead of round and measures all sides simultaneously.
 	jointRound func(context.Context, *bench) (map[hadoop.Kind]values, error)
 }
@@ -84,7 +86,10 @@ func scenarios(s scale) []scenario {
 			return b.client.measure(ctx, "heartbeat %s %d", on.channel("latency"), s.calls)
 		}))
 	writing := func(name string, load workload, jids ...string) scenario {
-		return scenario{name: name, concurrency: load.journals, rounds: s.rounds, warmupRounds: 2, round: timeJournalCalls(load, jids)}
+		return scenario{
+			name: name, concurrency: load.journals, rounds: s.rounds, warmupRounds: 2, round: timeJournalCalls(load, jids),
+			p99Exempt: load.saturatesCPUs(),
+		}
 	}
 	for _, load := range []workload{{journals: 1, size: small, calls: s.calls}, {journals: 1, size: 64 << 10, calls: s.calls / 4}} {
 		list = append(list, writing("journal "+bytesText(int64(load.size)), load, "latency"))

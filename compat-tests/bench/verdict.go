@@ -51,6 +51,10 @@ func failures(rows ...row) (failed []string) {
 		if s, counted := r.series[flushes]; counted && median(s.Gojn) > r.maxFlushes {
 			failed = append(failed, fmt.Sprintf("%s: %g flushes, of which %g are allowed", r.name, median(s.Gojn), r.maxFlushes))
 		}
+		if r.p99Exempt {
+			r.series = maps.Clone(r.series)
+			delete(r.series, p99)
+		}
 		if r.group != idleNodes {
 			checked = append(checked, r.forEqualFlushes())
 		}

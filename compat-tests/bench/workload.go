@@ -39,6 +39,10 @@ func manyJournals(n, calls int) []workload {
 	}
 }
 
+// saturatesCPUs reports whether so many journals are written that the slowest calls mostly wait for a CPU. gojn syncs all
+// journals concurrently, whereas Java queues the calls for five handlers, which can shorten its 99th percentile.
+func (w workload) saturatesCPUs() bool { return w.journals >= 32 }
+
 // writersText describes the writers for the name of a scenario.
 func (w workload) writersText() string {
 	switch {

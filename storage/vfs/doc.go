@@ -4,7 +4,7 @@
 //	vfs.go              the FS and File interfaces
 //	os.go               the real file system
 //	dirsync.go          support for file systems that cannot sync directories
-//	sync*.go            the system calls fsync and fdatasync, and their queue
+//	sync*.go            the system calls fsync and fdatasync
 //	processlock.go      file locking on Linux before 3.15
 //	writelock.go        the advisory lock that keeps a reader from seeing half of a write
 //	stamp.go            detecting that a file has changed

@@ -129,9 +129,7 @@ func (f osFile) Sync() error {
 }
 
 func (f osFile) SyncData() error {
-	return dataSyncs.run(func() error {
-		return f.control("fdatasync", func(fd int) error { return callSync(unix.SYS_FDATASYNC, fd) })
-	})
+	return f.control("fdatasync", func(fd int) error { return callSync(unix.SYS_FDATASYNC, fd) })
 }
 
 func (f osFile) Lock() error {
