@@ -68,7 +68,6 @@ func (s *scriptedSite) configure(host string) {
 		"dfs.namenode.name.dir.ns1." + host:     dir + "/name/, " + (&url.URL{Scheme: "file", Path: dir + "/name 2"}).String(),
 		"dfs.namenode.http-address":             "0.0.0.0:9870",
 		"dfs.ha.automatic-failover.enabled.ns1": "true",
-		"dfs.ha.zkfc.port":                      "8019",
 		"dfs.journalnode.edits.dir":             dir + "/journal",
 		"dfs.datanode.data.dir":                 "[SSD]" + dir + "/missing,[DISK]" + dir + "/data",
 	}

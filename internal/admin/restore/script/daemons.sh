@@ -35,7 +35,8 @@ find_zkfc() {
   local enabled
   zkfc_port=
   enabled=$(namenode_conf dfs.ha.automatic-failover.enabled) || return
-  test "${enabled,,}" != true || zkfc_port=$(namenode_conf dfs.ha.zkfc.port)
+  test "${enabled,,}" = true || return 0
+  zkfc_port=$(namenode_conf dfs.ha.zkfc.port) && zkfc_port=${zkfc_port:-8019} # Hadoop 2.7 has its default only in the code.
 }
 
 # A host without a ZKFC, such as an observer's, may lack the unit. So only the port decides.
