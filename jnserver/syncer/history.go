@@ -21,7 +21,7 @@ import (
 
 // A node that misses a rollback returns with discarded edits under finalized names. This file finds such conflicts, and only reports
 // them: hiding a segment could open a gap, and the majority may be the side that is wrong. Two segments conflict if both are
-// committed and intact, and either one starts inside the other, or their ranges are equal and their transactions differ.
+// committed and intact, and either one starts inside the other, or they start together and differ in a transaction that both contain.
 
 // A history compares one journal with its peers. Only historyTask's goroutine uses it.
 type history struct {
@@ -36,9 +36,15 @@ type history struct {
 
 	base fetch.SyncBase // the state of the journal to which the maps below apply
 	// These maps spare the later rounds from reading a segment again.
-	matched   map[copyID]bool
+	matched   map[segmentPair]bool   // pairs whose common transactions are equal
 	empty     map[storage.Range]bool // local segments without a real operation
 	corruptAt map[copyID]time.Time   // with the zero peer for a local copy
+}
+
+// A segmentPair identifies a local segment and a peer's segment that starts at the same txid.
+type segmentPair struct {
+	here  storage.Range
+	there copyID
 }
 
 // historyTask returns a task that compares the journal with the manifests of each round.
@@ -84,7 +90,7 @@ func (h *history) compareAll(ctx context.Context, others peerManifests) (conflic
 	}
 	if h.base != others.base || h.matched == nil {
 		h.base = others.base
-		h.matched, h.empty, h.corruptAt = map[copyID]bool{}, map[storage.Range]bool{}, map[copyID]time.Time{}
+		h.matched, h.empty, h.corruptAt = map[segmentPair]bool{}, map[storage.Range]bool{}, map[copyID]time.Time{}
 	}
 	maps.DeleteFunc(h.corruptAt, func(_ copyID, at time.Time) bool { return time.Since(at) >= badCopyRetryDelay })
 	snapshot := h.journal.Snapshot()
@@ -159,8 +165,8 @@ func has(sorted []storage.Range, r storage.Range) bool {
 	return found
 }
 
-// compareRanges looks for a segment that starts inside another. It reads both before it believes their names, which also
-// makes the peer check the namespace. It ignores an overlap that exists within one node, which is reported as such.
+// compareRanges looks for segments that overlap but have different ranges. It ignores an overlap that exists within one node,
+// which is reported as such.
 func (c comparison) compareRanges(ctx context.Context) error {
 	for _, there := range c.theirs {
 		if there.Last > c.committed || has(c.local, there) {
@@ -170,21 +176,51 @@ func (c comparison) compareRanges(ctx context.Context) error {
 			if here.First > there.Last {
 				break
 			}
-			if here.First == there.First || here.Last > c.committed || has(c.theirs, here) {
+			if here.Last > c.committed || has(c.theirs, here) {
 				continue
 			}
-			if _, intact := c.localDigest(here); !intact {
-				continue
-			}
-			switch _, intact, err := c.peerDigest(ctx, there); {
-			case err != nil:
+			if err := c.compareOverlapping(ctx, here, there); err != nil {
 				return err
-			case intact:
-				return c.conflict(here, there)
 			}
 		}
 	}
 	return nil
+}
+
+// compareOverlapping reports a conflict unless one of the segments is corrupt or is a cut-short copy of the other. It reads both
+// before it believes their names, which also makes the peer check the namespace.
+func (c comparison) compareOverlapping(ctx context.Context, here, there storage.Range) error {
+	if here.First == there.First {
+		if differ, err := c.commonPartsDiffer(ctx, here, there); !differ {
+			return err
+		}
+	}
+	if _, intact := c.localDigest(here, here.Last); !intact {
+		return nil
+	}
+	if _, intact, err := c.peerDigest(ctx, there, there.Last); !intact {
+		return err
+	}
+	return c.conflict(here, there)
+}
+
+// commonPartsDiffer reports whether two segments with the same start are known to differ in a transaction that both contain.
+func (c comparison) commonPartsDiffer(ctx context.Context, here, there storage.Range) (bool, error) {
+	pair := segmentPair{here, copyID{c.from.peer, there}}
+	if c.matched[pair] {
+		return false, nil
+	}
+	last := min(here.Last, there.Last)
+	local, intact := c.localDigest(here, last)
+	if !intact {
+		return false, nil
+	}
+	theirs, intact, err := c.peerDigest(ctx, there, last)
+	if !intact {
+		return false, err
+	}
+	c.matched[pair] = local == theirs
+	return local != theirs, nil
 }
 
 // compareContents compares the newest segment up to txid end that has a real operation and that both nodes have. It reports
@@ -192,24 +228,24 @@ func (c comparison) compareRanges(ctx context.Context) error {
 func (c comparison) compareContents(ctx context.Context, end storage.TxID) (cleared bool, err error) {
 	cleared = true
 	for _, r := range slices.Backward(c.local) {
-		id := copyID{c.from.peer, r}
+		pair := segmentPair{r, copyID{c.from.peer, r}}
 		switch purged := len(c.theirs) > 0 && r.Last < c.theirs[0].First; {
 		case r.Last > end || c.empty[r]:
 			continue
-		case purged || c.matched[id]:
+		case purged || c.matched[pair]:
 			return cleared, nil
 		case r.Last > c.committed || !has(c.theirs, r):
 			cleared = false
 			continue
 		}
-		here, intact := c.localDigest(r)
+		here, intact := c.localDigest(r, r.Last)
 		if intact && !here.Telling {
 			c.empty[r] = true
 			continue
 		}
 		var there editlog.Digest
 		if intact {
-			there, intact, err = c.peerDigest(ctx, r)
+			there, intact, err = c.peerDigest(ctx, r, r.Last)
 		}
 		switch {
 		case err != nil || ctx.Err() != nil:
@@ -219,15 +255,16 @@ func (c comparison) compareContents(ctx context.Context, end storage.TxID) (clea
 		case here != there:
 			return false, c.conflict(r, r)
 		default:
-			c.matched[id] = true
+			c.matched[pair] = true
 			return cleared, nil
 		}
 	}
 	return cleared, nil
 }
 
-// localDigest reads a local segment. A segment that cannot be read counts as not intact; the node's own checks report it.
-func (c comparison) localDigest(r storage.Range) (d editlog.Digest, intact bool) {
+// localDigest reads a local segment up to txid last. A segment that cannot be read counts as not intact; the node's own checks
+// report it.
+func (c comparison) localDigest(r storage.Range, last storage.TxID) (d editlog.Digest, intact bool) {
 	id := copyID{segment: r}
 	if _, known := c.corruptAt[id]; known {
 		return d, false
@@ -236,7 +273,7 @@ func (c comparison) localDigest(r storage.Range) (d editlog.Digest, intact bool)
 	file, info, err := view.OpenToRead(view.SegmentPath(r.Segment().Name))
 	if err == nil {
 		defer file.Close()
-		d, err = editlog.ReadDigest(io.NewSectionReader(file, 0, info.Size()), r.First, r.Last)
+		d, err = editlog.ReadDigest(io.NewSectionReader(file, 0, info.Size()), r.First, last)
 	}
 	if err != nil {
 		c.corruptAt[id] = time.Now()
@@ -244,8 +281,8 @@ func (c comparison) localDigest(r storage.Range) (d editlog.Digest, intact bool)
 	return d, err == nil
 }
 
-// peerDigest downloads the peer's copy of a segment, without storing it.
-func (c comparison) peerDigest(ctx context.Context, r storage.Range) (d editlog.Digest, intact bool, err error) {
+// peerDigest downloads the peer's copy of a segment, without storing it, and returns its digest up to txid last.
+func (c comparison) peerDigest(ctx context.Context, r storage.Range, last storage.TxID) (d editlog.Digest, intact bool, err error) {
 	id := copyID{c.from.peer, r}
 	if _, known := c.corruptAt[id]; known {
 		return d, false, nil
@@ -258,7 +295,7 @@ func (c comparison) peerDigest(ctx context.Context, r storage.Range) (d editlog.
 		_, err := limitedFetcher{c.cfg.Fetcher, c.limiter}.Fetch(ctx, c.from.url+page, download)
 		download.CloseWithError(err)
 	}()
-	d, err = editlog.ReadDigest(body, r.First, r.Last)
+	d, err = editlog.ReadDigest(body, r.First, last)
 	_, _ = io.Copy(io.Discard, body) // The peer would log a download that is broken off.
 	if errors.Is(err, editlog.ErrNotIntact) {
 		c.corruptAt[id] = time.Now()
