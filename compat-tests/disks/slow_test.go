@@ -242,7 +242,7 @@ func endOfLargeSegment(d *hacluster.DeadlineCluster, j *hadoop.JournalNode) []by
 
 // dropFromPageCache makes the next reader wait for the disk, as after a reboot. Otherwise that would depend on the
 // machine's memory.
-func dropFromPageCache(t *testing.T, name string) {
+func dropFromPageCache(t testing.TB, name string) {
 	t.Helper()
 	file := must(os.Open(name))(t)
 	defer file.Close()

@@ -3,6 +3,7 @@ package syncer
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"slices"
 	"sync"
@@ -135,15 +136,7 @@ func (r *fetchRound) fetchFrom(ctx context.Context, m fetch.MissingSegment, from
 			r.log.Warn("cannot remove a downloaded file from edits.sync; the node removes it at its next startup", "name", w.Name, "error", err)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
-	defer cancel()
-	dst := &limitedWriter{ctx: ctx, w: w, limiter: r.limiter}
-	page := peers.SegmentRequest{JournalID: r.journal.ID(), First: m.First, StorageInfo: &r.base.Info, Want: peers.Finalized}.Path()
-	_, err = r.cfg.Fetcher.Fetch(ctx, from.url+page, dst)
-	if dst.err != nil {
-		return r.abortOnLocalError(dst.err)
-	}
-	if err != nil {
+	if err := r.download(ctx, from, w); err != nil {
 		return err
 	}
 	if err := w.Verify(); err != nil {
@@ -160,6 +153,24 @@ func (r *fetchRound) fetchFrom(ctx context.Context, m fetch.MissingSegment, from
 		st.Missing--
 	})
 	return nil
+}
+
+// download waits for its turn with the peer, and then writes the peer's copy of a segment to w.
+func (r *fetchRound) download(ctx context.Context, from *source, w *fetch.Download) error {
+	turn, err := r.fetchQueue(from.peer).wait(ctx)
+	if err != nil {
+		return err
+	}
+	defer turn.end()
+	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
+	defer cancel()
+	dst := &limitedWriter{ctx: ctx, w: io.MultiWriter(w, turn), limiter: r.limiter}
+	page := peers.SegmentRequest{JournalID: r.journal.ID(), First: w.First, StorageInfo: &r.base.Info, Want: peers.Finalized}.Path()
+	_, err = r.cfg.Fetcher.Fetch(ctx, from.url+page, dst)
+	if dst.err != nil {
+		return r.abortOnLocalError(dst.err)
+	}
+	return err
 }
 
 func (r *fetchRound) install(w *fetch.Download) error {

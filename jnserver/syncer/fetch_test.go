@@ -101,6 +101,10 @@ func TestDownloadLimits(t *testing.T) {
 			full.add(first, first+999)
 			size += len(full.segments[first])
 		}
+		for range 6 { // Each peer sends only one segment at a time.
+			other := c.addPeer(1 << 40)
+			other.segments, other.ends = full.segments, full.ends
+		}
 		c.onDownload = func(*fakePeer, storage.TxID) { time.Sleep(100 * time.Millisecond) }
 		b := newTestNode(t, c, func(cfg *syncer.Config) { cfg.Bandwidth, cfg.Downloads = 10_000, 6 }).format()
 		began := time.Now()

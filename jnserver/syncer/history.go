@@ -23,6 +23,10 @@ import (
 // them: hiding a segment could open a gap, and the majority may be the side that is wrong. Two segments conflict if both are
 // committed and intact, and either one starts inside the other, or they start together and differ in a transaction that both contain.
 
+// compareBandwidth is the rate at which all comparisons together read, in bytes per second. It leaves most of a slow disk's time to
+// the writer.
+const compareBandwidth = 8 << 20
+
 // A history compares one journal with its peers. Only historyTask's goroutine uses it.
 type history struct {
 	*journalSyncer
@@ -85,7 +89,7 @@ func (h *history) saveDue() {
 
 // compareAll returns one conflict for each peer that has any, and removes from h.due what every peer has cleared.
 func (h *history) compareAll(ctx context.Context, others peerManifests) (conflicts []health.Conflict) {
-	if base, err := h.journal.SyncBase(); err != nil || base != others.base || !others.trusted {
+	if !h.isCurrent(others.base) || !others.trusted {
 		return nil
 	}
 	if h.base != others.base || h.matched == nil {
@@ -125,11 +129,20 @@ func (h *history) compareAll(ctx context.Context, others peerManifests) (conflic
 				"a segment cannot be compared with another node's copy: trying again in each sync round", "peer", from.peer, "error", err)
 		}
 	}
+	if !h.isCurrent(others.base) { // The reads may have waited for minutes.
+		return nil
+	}
 	h.due = slices.DeleteFunc(h.due, func(end storage.TxID) bool {
 		purged := len(local) == 0 || end < local[0].First
 		return purged || cleared[end] == others.asked
 	})
 	return conflicts
+}
+
+// isCurrent reports whether the journal has not been formatted or rolled back since base was taken.
+func (h *history) isCurrent(base fetch.SyncBase) bool {
+	now, err := h.journal.SyncBase()
+	return err == nil && now == base
 }
 
 func (h *history) report(conflicts []health.Conflict) {
@@ -195,7 +208,7 @@ func (c comparison) compareOverlapping(ctx context.Context, here, there storage.
 			return err
 		}
 	}
-	if _, intact := c.localDigest(here, here.Last); !intact {
+	if _, intact := c.localDigest(ctx, here, here.Last); !intact {
 		return nil
 	}
 	if _, intact, err := c.peerDigest(ctx, there, there.Last); !intact {
@@ -211,7 +224,7 @@ func (c comparison) commonPartsDiffer(ctx context.Context, here, there storage.R
 		return false, nil
 	}
 	last := min(here.Last, there.Last)
-	local, intact := c.localDigest(here, last)
+	local, intact := c.localDigest(ctx, here, last)
 	if !intact {
 		return false, nil
 	}
@@ -238,7 +251,7 @@ func (c comparison) compareContents(ctx context.Context, end storage.TxID) (clea
 			cleared = false
 			continue
 		}
-		here, intact := c.localDigest(r, r.Last)
+		here, intact := c.localDigest(ctx, r, r.Last)
 		if intact && !here.Telling {
 			c.empty[r] = true
 			continue
@@ -264,16 +277,21 @@ func (c comparison) compareContents(ctx context.Context, end storage.TxID) (clea
 
 // localDigest reads a local segment up to txid last. A segment that cannot be read counts as not intact; the node's own checks
 // report it.
-func (c comparison) localDigest(r storage.Range, last storage.TxID) (d editlog.Digest, intact bool) {
+func (c comparison) localDigest(ctx context.Context, r storage.Range, last storage.TxID) (d editlog.Digest, intact bool) {
 	id := copyID{segment: r}
 	if _, known := c.corruptAt[id]; known {
 		return d, false
 	}
+	turn, err := c.compareQueue.wait(ctx)
+	if err != nil {
+		return d, false
+	}
+	defer turn.end()
 	view := c.journal.View()
 	file, info, err := view.OpenToRead(view.SegmentPath(r.Segment().Name))
 	if err == nil {
 		defer file.Close()
-		d, err = editlog.ReadDigest(io.NewSectionReader(file, 0, info.Size()), r.First, last)
+		d, err = editlog.ReadDigest(c.paced(ctx, turn, io.NewSectionReader(file, 0, info.Size())), r.First, last)
 	}
 	if err != nil {
 		c.corruptAt[id] = time.Now()
@@ -287,14 +305,21 @@ func (c comparison) peerDigest(ctx context.Context, r storage.Range, last storag
 	if _, known := c.corruptAt[id]; known {
 		return d, false, nil
 	}
+	turn, err := c.compareQueue.wait(ctx)
+	if err != nil {
+		return d, false, err
+	}
+	defer turn.end()
 	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
 	defer cancel()
 	page := peers.SegmentRequest{JournalID: c.journal.ID(), First: r.First, StorageInfo: &c.base.Info, Want: peers.Finalized}.Path()
-	body, download := io.Pipe()
+	received, download := io.Pipe()
+	defer received.Close()
 	go func() {
 		_, err := limitedFetcher{c.cfg.Fetcher, c.limiter}.Fetch(ctx, c.from.url+page, download)
 		download.CloseWithError(err)
 	}()
+	body := c.paced(ctx, turn, received)
 	d, err = editlog.ReadDigest(body, r.First, last)
 	_, _ = io.Copy(io.Discard, body) // The peer would log a download that is broken off.
 	if errors.Is(err, editlog.ErrNotIntact) {
@@ -302,4 +327,9 @@ func (c comparison) peerDigest(ctx context.Context, r storage.Range, last storag
 		return d, false, nil
 	}
 	return d, err == nil, err
+}
+
+// paced returns a reader that reads r no faster than compareBandwidth, and shows its progress to the turn.
+func (c comparison) paced(ctx context.Context, t *turn, r io.Reader) io.Reader {
+	return io.TeeReader(r, &limitedWriter{ctx: ctx, w: t, limiter: c.compareLimiter})
 }

@@ -10,7 +10,8 @@
 // failed download. The newest segments are downloaded first, because edits that are not yet in an fsimage are needed
 // longest, whereas old segments will soon be purged.
 //
-// Journals share only the bandwidth limit, so a journal that is stuck on a hung disk or peer does not block the others.
+// Journals share only the bandwidth limits and the queues for transfers (turn.go), in which a journal that is stuck on a hung
+// disk or peer loses its turn.
 package syncer
 
 import (
@@ -58,7 +59,7 @@ type Config struct {
 	// NoFetch disables Format and the download of missing segments (dfs.journalnode.enable.sync is false). Segments are still
 	// repaired and compared.
 	NoFetch bool
-	// Downloads is the maximum number of concurrent downloads in a journal's sync round. The default is 4.
+	// Downloads is the number of segments on which a journal's sync round works concurrently. The default is 4.
 	Downloads int
 	Logger    *slog.Logger
 }
@@ -76,11 +77,15 @@ const (
 type Syncer struct {
 	cfg     Config
 	limiter *rate.Limiter
+	// All journals' comparisons read through compareQueue, at the pace of compareLimiter.
+	compareQueue   queue
+	compareLimiter *rate.Limiter
 
-	mu        sync.Mutex                   // guards the maps below and each Status; held only briefly
-	status    map[string]*Status           // keyed by journal ID
-	journals  map[string]*jnserver.Journal // has the same keys as status
-	conflicts map[string][]health.Conflict // keyed by journal ID
+	mu          sync.Mutex                   // guards the maps below and each Status; held only briefly
+	status      map[string]*Status           // keyed by journal ID
+	journals    map[string]*jnserver.Journal // has the same keys as status
+	conflicts   map[string][]health.Conflict // keyed by journal ID
+	fetchQueues map[peers.Peer]queue
 }
 
 // New returns a Syncer that is idle until Run or Once is called.
@@ -92,11 +97,14 @@ func New(cfg Config) *Syncer {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	return &Syncer{
-		cfg:       cfg,
-		limiter:   newLimiter(cfg.Bandwidth),
-		status:    make(map[string]*Status),
-		journals:  make(map[string]*jnserver.Journal),
-		conflicts: make(map[string][]health.Conflict),
+		cfg:            cfg,
+		limiter:        newLimiter(cfg.Bandwidth),
+		compareQueue:   newQueue(),
+		compareLimiter: newLimiter(compareBandwidth),
+		fetchQueues:    make(map[peers.Peer]queue),
+		status:         make(map[string]*Status),
+		journals:       make(map[string]*jnserver.Journal),
+		conflicts:      make(map[string][]health.Conflict),
 	}
 }
 

@@ -60,7 +60,7 @@ func TestFetchedSegmentsSurviveCrash(t *testing.T) {
 		c.addPeer(900).addMany(100)
 		c.onDownload = func(*fakePeer, storage.TxID) { time.Sleep(time.Second) }
 		b := newTestNode(t, c, nil).format().start()
-		advanceTime(10500 * time.Millisecond)
+		advanceTime(30500 * time.Millisecond)
 		left := b.mem.CrashClone(nil)
 		b.stop()
 		c.change(func() { c.fetched = nil })
