@@ -52,15 +52,18 @@
       changed_when: true
 
   always:
-    - name: Remove the archives
-      when: item.dir.path is defined
-      delegate_to: "{{ item.host }}"
+    - name: Remove the archive beside the original
+      when: gojn_there.path is defined
+      delegate_to: "{{ gojn_script_host }}"
       become: false
       ansible.builtin.file:
-        path: "{{ item.dir.path }}"
+        path: "{{ gojn_there.path }}"
         state: absent
-      loop:
-        - { host: localhost, dir: "{{ gojn_here | default({}) }}" }
-        - { host: "{{ gojn_script_host }}", dir: "{{ gojn_there | default({}) }}" }
-      loop_control:
-        label: "{{ item.host }}"
+
+    - name: Remove the archive on the control node
+      when: gojn_here.path is defined
+      delegate_to: localhost
+      become: false
+      ansible.builtin.file:
+        path: "{{ gojn_here.path }}"
+        state: absent
