@@ -239,7 +239,9 @@ func (d *Daemon) backgroundTasks(s *hadoopconf.JournalNode, log *slog.Logger) []
 	return []func(context.Context){
 		d.peerWatch.Run,
 		d.selfWatch.Run,
-		func(ctx context.Context) { d.access.Run(ctx, d.peers.Hosts(), d.peers.ConfirmOwnHosts) },
+		func(ctx context.Context) {
+			d.access.Run(ctx, append(d.peers.Hosts(), s.RPC.Address.Host), d.peers.ConfirmOwnHosts)
+		},
 		func(ctx context.Context) { WarnIfUnreachable(ctx, s, d.peers, log) },
 		d.syncer.Run,
 	}

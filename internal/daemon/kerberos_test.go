@@ -400,7 +400,8 @@ func TestWaivedTicket(t *testing.T) {
 	want(n, "127.0.0.9", 1, 200)
 	want(n, "127.0.0.9", 2, 403)
 
-	n = start("hadoop.security.authorization", "true") // It admits only nn/h2, and only from h2.
+	n = start("hadoop.security.authorization", "true", "dfs.journalnode.rpc-address", "127.0.0.24:0", "dfs.journalnode.rpc-bind-host", "127.0.0.1")
+	// It admits only nn/h2, and only from h2.
 	wantError(t, "alice", r.call(n, caller{name: "alice"}), "not authorized")
 	want(n, "127.0.0.1", 1, 403)
 	wantError(t, "jn/h9", r.call(n, caller{name: "jn/h9"}), "not authorized")
