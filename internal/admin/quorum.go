@@ -153,20 +153,33 @@ func (q Quorum) Segments() []storage.Range {
 // Committed returns the highest txid that is known to be committed.
 func (q Quorum) Committed() storage.TxID { return quorum.Committed(q.QuorumNodes()) }
 
-// First returns the txid at which the log starts: the lower median of the first txids of the nodes that have finalized
-// segments, or 0 if there are none. The minimum would be wrong, because a node that was down during a purge keeps old
-// segments that the other nodes do not need.
+// First returns the txid at which the log starts, or 0 if no node has a finalized segment. It is the median of the nodes' first txids.
+// The minimum would be wrong, because a node that was down during a purge keeps old segments that the other nodes do not need.
+//
+// A node may also start late because it lacks segments. So only a node that reports a purge wins a tie, or counts if it has no
+// finalized segment.
 func (q Quorum) First() storage.TxID {
-	var firsts []storage.TxID
+	var firsts, afterPurge []storage.TxID
 	for _, n := range q.Nodes {
+		first := n.Segment
 		if len(n.Segments) > 0 {
-			firsts = append(firsts, n.Segments[0].First)
+			first = n.Segments[0].First
+		}
+		hasPurged := first > 0 && n.Health != nil && !n.Health.LastPurge.IsZero()
+		if hasPurged {
+			afterPurge = append(afterPurge, first)
+		}
+		if hasPurged || len(n.Segments) > 0 {
+			firsts = append(firsts, first)
 		}
 	}
-	if len(firsts) == 0 {
+	if q.Count(func(n Node) bool { return len(n.Segments) > 0 }) == 0 {
 		return 0
 	}
 	slices.Sort(firsts)
+	if upper := firsts[len(firsts)/2]; slices.Contains(afterPurge, upper) {
+		return upper
+	}
 	return firsts[(len(firsts)-1)/2]
 }
 

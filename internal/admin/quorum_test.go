@@ -2,9 +2,11 @@ package admin
 
 import (
 	"testing"
+	"time"
 
 	"gojn/internal/testing/errtest"
 	"gojn/jnserver/peers"
+	"gojn/jnserver/health"
 	"gojn/storage"
 )
 
@@ -54,5 +56,31 @@ func TestSelf(t *testing.T) {
 	got, err := c.Self(t.Context(), errtest.Value(c.Poll(t.Context(), ns1))(t))
 	if err != nil || len(got) != 1 || got[0].Peer != jn(2) {
 		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+// TestFirst: the old segments of a node that has missed a purge are not the start of the log. A node that merely lacks segments does not
+// move the start.
+func TestFirst(t *testing.T) {
+	purge := &health.Journal{LastPurge: time.Unix(1, 0)}
+	missed := Node{Segments: []storage.Range{{First: 1, Last: 10}}, Segment: 41}
+	lacking := Node{Segments: []storage.Range{{First: 31, Last: 40}}, Segment: 41}
+	purged := Node{Segments: lacking.Segments, Segment: 41, Health: purge}
+	purgedAll := Node{Segment: 41, Health: purge}
+	for name, c := range map[string]struct {
+		nodes []Node
+		want  storage.TxID
+	}{
+		"one has missed the purge":           {[]Node{missed, lacking, lacking}, 31},
+		"and another is down":                {[]Node{missed, purged, {}}, 31},
+		"the purge has left no segment":      {[]Node{missed, purgedAll, purgedAll}, 41},
+		"one lacks segments and one is down": {[]Node{missed, lacking, {}}, 1},
+		"two are new":                        {[]Node{missed, {Segment: 41}, {Segment: 41}}, 1},
+		"only one has purged":                {[]Node{missed, missed, purged}, 1},
+		"no node has a finalized segment":    {[]Node{purgedAll, purgedAll, purgedAll}, 0},
+	} {
+		if got := (Quorum{Nodes: c.nodes}).First(); got != c.want {
+			t.Errorf("%s: %d, want %d", name, got, c.want)
+		}
 	}
 }
