@@ -6,6 +6,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/fault"
+	"gojn/jnserver/health"
 	"gojn/jnserver/quorum"
 	"gojn/storage"
 )
@@ -82,6 +83,7 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		n.catchingUp = d.willDownloadGaps(n)
 		n.addReportedFaults(writer, namespace)
 		n.addRelativeFaults(namespace, loss)
+		n.addConflicts(d.Polls.Now.Nodes)
 		n.setVerdict(writer)
 		nodes = append(nodes, n)
 	}
@@ -135,6 +137,19 @@ func (n *Node) addRelativeFaults(namespace admin.Namespace, loss quorum.Loss) {
 		add(fault.LacksSegments, "is catching up: it downloads txids %s from the other nodes", admin.FormatRanges(n.Gaps))
 	case len(n.Gaps) > 0:
 		add(fault.LacksSegments, "lacks txids %s", admin.FormatRanges(n.Gaps))
+	}
+}
+
+// addConflicts adds a fault if another node reports that its edit log contradicts a segment which this node still has. This node may
+// never notice that, as when it does not download segments.
+func (n *Node) addConflicts(all []admin.Node) {
+	for _, other := range all {
+		for _, c := range cmp.Or(other.Health, &health.Journal{}).Conflicts {
+			there, _ := storage.ParseSegmentName(c.There)
+			if n.Is(c.Node) && n.Has(storage.Range{First: there.First, Last: there.Last}) && !n.HasFaultKind(fault.Diverged) {
+				n.Faults = n.Faults.With(fault.Diverged, fault.Diverged.Errorf("has an edit log that has diverged from that of %s", other.Address))
+			}
+		}
 	}
 }
 

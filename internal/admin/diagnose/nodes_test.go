@@ -15,3 +15,12 @@ func TestJavaNodeWithTwoInProgressSegments(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 }
+
+// TestBothSidesOfConflictAreFaulty: a node does not look healthy merely because only its peer has compared their edit logs.
+func TestBothSidesOfConflictAreFaulty(t *testing.T) {
+	d := Journal(admintest.Parse("jn3 diverged fault=diverged").Journals[0])
+	got := Names(d.Select(func(n Node) bool { return n.HasFaultKind(fault.Diverged) }))
+	if want := "jn1:8485 and jn3:8485"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
