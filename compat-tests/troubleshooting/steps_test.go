@@ -16,6 +16,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/operator"
+	"gojn/internal/admin/remedy"
 )
 
 // TestAdvice_OnlyCopy: steps that are pasted with their placeholders unfilled do not erase a standby that has the only
@@ -57,9 +58,7 @@ func TestAdvice_OnlyCopy(t *testing.T) {
 func TestAdvice_DeadHost(t *testing.T) {
 	operator.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator.Operator) {
 		o.AwaitAll()
-		o.Journals[nodeset.NodeC].Kill()
-		silent := must(net.Listen("tcp", o.Journals[nodeset.NodeC].RPC))(t) // It accepts no connection.
-		defer silent.Close()
+		killHost(t, o.Journals[nodeset.NodeC])
 		o.WhileStopped(o.Journals[1:2], func(string) {})
 		o.RequireWriterAborts()
 		o.BeginRepair()
@@ -71,6 +70,65 @@ func TestAdvice_DeadHost(t *testing.T) {
 		o.RunAdviceOnce("systemctl start " + operator.NameNodeService)
 		check(t, o.Standby().WaitState(ctx, "standby"))
 	})
+}
+
+// TestAdvice_DeadHostAndFormat: beside a dead host, status has a format undone on the other nodes.
+func TestAdvice_DeadHostAndFormat(t *testing.T) {
+	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator.Operator) {
+		o.AwaitAll()
+		o.FormatOnStandby()
+		recoverBesideDeadHost(t, o)
+	})
+}
+
+// TestAdvice_DeadHostAndLostVersion: beside a dead host, status has the VERSION file of another node repaired.
+func TestAdvice_DeadHostAndLostVersion(t *testing.T) {
+	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator.Operator) {
+		o.AwaitAll()
+		o.Writer.Kill()
+		o.WhileStopped(o.Journals[1:2], func(current string) { check(t, os.Remove(filepath.Join(current, "VERSION"))) })
+		recoverBesideDeadHost(t, o)
+	})
+}
+
+// recoverBesideDeadHost requires that status leads to an active NameNode while the third node's host is dead, and to a healthy
+// cluster when that host is back.
+func recoverBesideDeadHost(t *testing.T, o *operator.Operator) {
+	revive := killHost(t, o.Journals[nodeset.NodeC])
+	o.RepairUntil(func() bool { return o.Active() != nil })
+	o.Writer = o.Active()
+	check(t, o.Write(2))
+	o.RequireAllEdits()
+	revive()
+	o.FollowAdvice()
+}
+
+// TestAdvice_DeadHostAndLostDisk: if only a dead host could give a node its vote back, status asks whether that host is lost. The manual's
+// answer recovers all edits.
+func TestAdvice_DeadHostAndLostDisk(t *testing.T) {
+	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator.Operator) {
+		o.AwaitAll()
+		o.KillNameNodes()
+		o.LoseDisks(o.Journals[nodeset.NodeB])
+		lost := o.Journals[nodeset.NodeC]
+		revive := killHost(t, lost)
+		o.FixManually = func() {
+			check(t, os.RemoveAll(filepath.Dir(lost.Current(hadoop.JournalID))))
+			revive()
+			check(t, lost.Start(ctx))
+		}
+		o.FollowAdvice()
+		o.RequireAsked(remedy.LostHost)
+	})
+}
+
+// killHost kills a node, and makes its RPC port stay silent until revive is called.
+func killHost(t *testing.T, node *hadoop.JournalNode) (revive func()) {
+	node.Kill()
+	silent := must(net.Listen("tcp", node.RPC))(t)
+	revive = func() { _ = silent.Close() } // It may be closed already.
+	t.Cleanup(revive)
+	return revive
 }
 
 // TestAdvice_DeletedSegments: if a standby needs deleted segments that are newer than the last fsimage, the active

@@ -20,6 +20,10 @@ func (o *Operator) Answer(section remedy.Section, question, status string) {
 	again := slices.Contains(o.Asked, string(section))
 	o.Asked = append(o.Asked, string(section))
 	switch section {
+	case remedy.LostHost:
+		if o.FixManually != nil {
+			o.FixManually()
+		}
 	case remedy.StopNode:
 		o.StopZKFCs()
 		o.StopNameNodes()

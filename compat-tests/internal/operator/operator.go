@@ -306,9 +306,18 @@ func (o *Operator) LeaveZKFCsRunning() {
 // Repair runs the steps that status recommends and makes the decisions that it asks for, until status reports no problem.
 func (o *Operator) Repair() {
 	o.T.Helper()
+	o.RepairUntil(func() bool { return false })
+}
+
+// RepairUntil is like Repair, but also ends as soon as isDone returns true.
+func (o *Operator) RepairUntil(isDone func() bool) {
+	o.T.Helper()
 	o.BeginRepair()
 	o.Cite("troubleshooting.md#troubleshooting")
 	for steps, waits := 0, 0; steps < 18 && waits < 60; {
+		if isDone() {
+			return
+		}
 		if o.keptStopped != nil && o.Active() != nil {
 			o.bootstrapPerManual(o.keptStopped)
 		}

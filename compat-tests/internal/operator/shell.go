@@ -139,6 +139,7 @@ func (o *Operator) control(machine, verb, unit string) error {
 		}
 	case "start datanode":
 		return o.StartReportingDataNode()
+	case "status journalnode": // It changes nothing.
 	case "restart gojn-backup": // No backup runs here.
 	default:
 		o.T.Errorf("unexpected: %s %s", verb, unit)

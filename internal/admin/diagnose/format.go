@@ -47,6 +47,14 @@ func (n Node) HasUndoneFormat() bool {
 	return slices.ContainsFunc(n.NodeJournals().Kept, func(r storage.KeptCopy) bool { return r.Undo != nil })
 }
 
+// AwaitsWriterAfterUndo reports whether a format was undone, and no NameNode has written since.
+func (d Diagnosis) AwaitsWriterAfterUndo() bool {
+	isLatest := func(r storage.KeptCopy) bool {
+		return r.Undo != nil && d.Count(func(n Node) bool { return n.Writer >= r.Undo.Promised }) == 0
+	}
+	return d.Count(func(n Node) bool { return slices.ContainsFunc(n.NodeJournals().Kept, isLatest) }) > 0
+}
+
 // ReplacedUpTo returns the last txid of an earlier journal that a format has replaced without changing the namespace,
 // as -initializeSharedEdits -force does. The nodes still accept a NameNode whose state predates such a format. The
 // result is 0 if no node has a backup copy of such a journal, or if the format was undone.

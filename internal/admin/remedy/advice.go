@@ -9,11 +9,11 @@
 //  3. A node is stopped only if no working NameNode, of any journal, needs the node for its majority.
 //  4. Nothing destructive runs after a failure or an unfilled placeholder. A destructive step that depends on another host's success is
 //     left to the next run of status.
-//  5. Following the advice and running status again eventually leads to a working cluster or to a Question.
+//  5. Following the advice and running status again eventually leads to a working cluster or to a Question, even if a host never returns.
 //  6. While edits are in danger, the ZKFCs are stopped first, and only the answer to a Question makes a NameNode active.
 //
-// causes.go chooses the advice for each cause, lastedits.go for a journal that may lack its last edits, and nodes.go for the faults of
-// single nodes.
+// causes.go chooses the advice for each cause, lastedits.go for a journal that may lack its last edits, nodes.go for the faults of
+// single nodes, and unreachable.go for nodes that are down.
 package remedy
 
 import (
@@ -40,6 +40,8 @@ type Step struct {
 	On      string `json:"on,omitempty"`
 	Command string `json:"command"`
 	Note    string `json:"note,omitempty"`
+	// Warning is a condition that the operator must check before running the command.
+	Warning string `json:"warning,omitempty"`
 	// Chained is set if the command may run only after the previous one has succeeded.
 	Chained bool `json:"-"`
 }
@@ -60,6 +62,8 @@ type Section string
 const (
 	StopNode        Section = fault.StopNodeSection
 	UnknownHost     Section = "troubleshooting.md#unable-to-construct-journal"
+	LostHost        Section = "troubleshooting.md#a-host-does-not-come-back"
+	Reverted        Section = "troubleshooting.md#journalnodes-were-reverted-to-a-snapshot"
 	Retire          Section = "operations.md#retire-a-nameservice"
 	RestartNameNode Section = "troubleshooting.md#restart-a-namenode"
 	SaveNamespace   Section = "troubleshooting.md#save-the-namespace"
@@ -97,6 +101,9 @@ func (a Advice) Lines() []string {
 	for i, step := range a.Next {
 		if i == 0 || step.On != a.Next[i-1].On {
 			lines = append(lines, strings.TrimSuffix("next, on "+step.On, ", on ")+":")
+		}
+		if step.Warning != "" {
+			lines = append(lines, "    # "+step.Warning)
 		}
 		line := "    " + step.Command
 		if i+1 < len(a.Next) && a.Next[i+1].Chained {

@@ -96,7 +96,7 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 				"Do not format anything.",
 			f.NameNode.Name())
 	case diagnose.NamespaceConflict:
-		return ask(OtherCluster, "Which namespace is in the NameNodes' VERSION files? Do not format anything.")
+		return askWhichNamespace()
 	case diagnose.AllWiped:
 		return a.forWipedMajority()
 	case diagnose.StraySegment:
@@ -152,6 +152,10 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 	return Advice{}
 }
 
+func askWhichNamespace() Advice {
+	return ask(OtherCluster, "Which namespace is in the NameNodes' VERSION files? Do not format anything.")
+}
+
 // RestartBackup is the last step in undoing a format.
 var RestartBackup = Step{
 	On:      "the machine that runs 'backup --every', if there is one",
@@ -176,8 +180,8 @@ func (a adviser) forFormat(plan quorum.LikelyUndo) Advice {
 		}
 	}
 	switch {
-	case len(silent) > 0: // These nodes may have the old journal, or a backup copy of it.
-		return a.forNodes(silent)
+	case len(silent) > 0 && (plan.Possible != quorum.Yes || plan.DiscardsEdits): // These nodes may have the old journal, or a copy of it.
+		return a.forNodes(slices.DeleteFunc(silent, isUnreachable)).or(a.askWhetherLost())
 	case plan.Possible != quorum.Yes:
 		return ask(Reinitialize, "Too few nodes have a copy of the old journal to undo the format. "+
 			"Was the format a mistake, and which NameNode has all edits?")
@@ -232,7 +236,7 @@ func (a adviser) forLostEdits(f diagnose.Finding) Advice {
 	case len(a.BlockingRecovery()) == 0: // A repair would find nothing to do.
 		return a.askWhichWasActiveLast()
 	}
-	return a.withNodesStarted(askForLastEdits(f.Nodes))
+	return a.askForLastEdits(f.Nodes)
 }
 
 func (a adviser) forStandbyAhead(f diagnose.Finding) Advice {
@@ -282,7 +286,7 @@ func (a adviser) forOtherList(n admin.NameNode) Advice {
 	show := run(a.hostOf(n), showNodeList)
 	// The safe way to restart the NameNode depends on how the list has changed. During change-nodes, the lists differ by one node.
 	differsByOne := len(n.OwnList.Addresses)+len(a.Nodes)-2*len(n.OwnList.Shared) == 1
-	if n.State == admin.NameNodeActive || differsByOne {
+	if n.State == admin.NameNodeActive || differsByOne || slices.ContainsFunc(a.Select(isUnreachable), a.hasLeft) {
 		return show.thenAsk(OldList, "Are you adding, removing or moving nodes, or are the site files of one host outdated? "+
 			"In the first case, continue with 'journalnode change-nodes'.")
 	}

@@ -5,7 +5,6 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/fault"
 )
 
 // This file has the advice for a journal that may lack its last edits, and enforces rule 6.
@@ -36,11 +35,11 @@ func (a adviser) forMayLackEdits() Advice {
 // already.
 func (a adviser) askWhichWasActiveLast() Advice {
 	if a.Has(diagnose.RefusedGap) {
-		return a.withNodesStarted(ask(RefusedStart, "Most nodes may have lost edits. Was the refused NameNode the one that was active last? "+
-			"No other may become active."))
+		return ask(RefusedStart, "Most nodes may have lost edits. Was the refused NameNode the one that was active last? "+
+			"No other may become active.")
 	}
-	return a.withNodesStarted(ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the "+
-		"last edits. Which NameNode was active last?"))
+	return ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the "+
+		"last edits. Which NameNode was active last?")
 }
 
 // forRefusedGap asks about a NameNode that is ahead of the journal, as soon as enough nodes could accept that NameNode.
@@ -48,8 +47,8 @@ func (a adviser) forRefusedGap() Advice {
 	if a.Has(diagnose.MayLackEdits) {
 		return Advice{}
 	}
-	return a.repairMajority().or(a.withNodesStarted(ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied "+
-		"edits that a rollback, a format or a recovery discarded?")))
+	return a.repairMajority().or(ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied "+
+		"edits that a rollback, a format or a recovery discarded?"))
 }
 
 // repairMajority returns the advice for the faulty nodes if no NameNode could become active without them.
@@ -58,27 +57,6 @@ func (a adviser) repairMajority() Advice {
 		return Advice{}
 	}
 	return a.forNodes(a.Select(func(n diagnose.Node) bool { return !n.Dependable }))
-}
-
-// withNodesStarted adds to a question the steps that start the nodes that are down, because those nodes may have the last edits.
-func (a adviser) withNodesStarted(question Advice) Advice {
-	question.Next = a.onNodes(a.nodesWithWorstFault(fault.NotRunning), a.startNode).Next
-	return question
-}
-
-// afterStartingNodes puts an attempt to start the stopped nodes before advice that does not wait for them. They may never start. But
-// if they do, they may show that the other nodes were reverted.
-func (a adviser) afterStartingNodes(advice Advice) Advice {
-	stopped := slices.DeleteFunc(a.nodesWithWorstFault(fault.NotRunning), func(n diagnose.Node) bool { return !a.RepairCanWait(n) })
-	start := a.onNodes(stopped, a.startNode).Next
-	if advice.isEmpty() || len(start) == 0 || slices.ContainsFunc(advice.Next, func(s Step) bool { return s.On == start[0].On }) {
-		return advice
-	}
-	for i := range start {
-		start[i].Note += ". If it starts, skip the rest and run 'journalnode status' again"
-	}
-	advice.Next = append(start, advice.Next...)
-	return advice
 }
 
 // warnAboutChoice extends the question about a finding that must be resolved before a more dangerous one, because its answer may

@@ -62,8 +62,8 @@ func (a adviser) saveNamespace(n admin.NameNode) Advice {
 			"NameNode %s must save its namespace, but would abort if another NameNode has taken over. Has there been a failover?", n.Name())
 	}
 	if err := a.CheckRoll(); n.State == admin.NameNodeActive && err != nil { // Saving rolls the edits.
-		return a.forNodes(a.nodesWithWorstFault(fault.NotRunning)).or(ask(SaveNamespace,
-			"NameNode %s must save its namespace, but %v. Is a save already in progress? Do not restart the NameNode.", n.Name(), err))
+		return ask(SaveNamespace,
+			"NameNode %s must save its namespace, but %v. Is a save already in progress? Do not restart the NameNode.", n.Name(), err)
 	}
 	command := DFSAdmin(n.Address) // With the nameservice, dfsadmin would call all NameNodes.
 	if n.SafeMode {
@@ -177,7 +177,18 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 
 // activate returns the advice for making a NameNode active when none is. Any NameNode that can read the journal will
 // do, because an earlier finding has ended in a question if the journal may lack acknowledged edits.
+//
+// Beside an unreachable node, reverted nodes look like nodes that lag. Only the operator can know the difference.
 func (a adviser) activate() Advice {
+	advice := a.activateAny()
+	if unreachable := a.Select(isUnreachable); len(unreachable) > 0 && len(a.NameNodes) > 1 && len(advice.Next) > 0 {
+		advice.Next[0].Warning = "Without " + diagnose.Names(unreachable) + ", this step is right only if no reachable JournalNode was " +
+			"restored from a snapshot. Otherwise see " + string(Reverted)
+	}
+	return advice
+}
+
+func (a adviser) activateAny() Advice {
 	standbys := a.usableStandbys()
 	starting := a.NameNodesIn(admin.NameNodeStarting)
 	stuck := a.StuckStandbys()

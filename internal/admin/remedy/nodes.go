@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
@@ -43,23 +44,23 @@ func onAnyHost(f fault.Fault) Advice {
 	return run("", Step{Command: r.Command, Note: r.Note})
 }
 
-// forNodes returns the advice for the most urgent fault of the given nodes that can be fixed now.
+// forNodes returns the advice for the most urgent fault of the given nodes that can be fixed now. The reachable nodes come first,
+// because a host that is down may never return.
 func (a adviser) forNodes(nodes []diagnose.Node) Advice {
 	faulty := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool { return len(n.Faults) == 0 })
 	slices.SortStableFunc(faulty, func(x, y diagnose.Node) int { return fault.Compare(x.WorstFault(), y.WorstFault()) })
-	var local Advice // A host that is down may never return, so it must not hide a fault whose remedy needs no other node.
-	if len(faulty) > 0 && !faulty[0].Reachable {
-		local = a.forNodes(slices.DeleteFunc(slices.Clone(faulty), func(n diagnose.Node) bool {
-			return !slices.Contains([]fault.Kind{fault.DiskFails, fault.DiskFull, fault.NoAccess, fault.NoReserve}, n.WorstFault().Kind)
-		}))
-	}
-	for _, n := range faulty {
+	for _, n := range slices.DeleteFunc(slices.Clone(faulty), isUnreachable) {
 		if advice := a.forNode(n); !advice.isEmpty() {
-			advice.Next = append(advice.Next, local.Next...)
 			return advice
 		}
 	}
-	return Advice{}
+	switch {
+	case !slices.ContainsFunc(faulty, isUnreachable):
+		return Advice{}
+	case a.Dependable() < a.Majority:
+		return a.askWhetherLost()
+	}
+	return a.startNodes().or(a.checkSilentHosts())
 }
 
 // forNode returns the advice for n's worst fault, which also covers the other nodes whose worst fault is of the same
@@ -71,7 +72,7 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 				"Can you run 'journalnode status' as a user and on a host that the node allows?", n.Address)
 	}
 	worst := n.WorstFault()
-	affected := a.nodesWithWorstFault(worst.Kind)
+	affected := slices.DeleteFunc(a.nodesWithWorstFault(worst.Kind), isUnreachable)
 	switch worst.Kind {
 	case fault.Unformatted, fault.Emptied:
 		return a.forUnformatted(affected)
@@ -81,7 +82,7 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		return a.failOver(n)
 	case fault.OpenSegmentCut, fault.OpenDamaged:
 		if a.Dependable() < a.Majority { // Otherwise the next roll or recovery replaces the segment.
-			return askForLastEdits(affected)
+			return a.askForLastEdits(affected)
 		}
 		return a.roll()
 	case fault.AwaitsRoll:
@@ -100,8 +101,20 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		return onAnyHost(worst)
 	case fault.Damaged:
 		return onAnyHost(worst)
-	case fault.NotRunning:
-		return a.onNodes(affected, a.startNode)
+	case fault.Unreadable:
+		if strings.Contains(worst.Text, storage.VersionName) && a.Count(hasSegments) == 0 { // Nothing could prove a repair's VERSION.
+			return a.askWhetherLost().or(ask(LastEdits, "No other node has edits that could confirm a VERSION file for %s. "+
+				"Which NameNode was active last, and is its directory intact?", diagnose.Names(affected)))
+		}
+	case fault.OtherCluster:
+		agrees := func(n diagnose.Node) bool { return n.Formatted && !n.HasFaultKind(fault.OtherCluster) }
+		if a.Count(agrees) < a.Majority { // A repair lets only a majority overrule a VERSION file.
+			return a.askWhetherLost().or(askWhichNamespace())
+		}
+	case fault.RefusedWriter:
+		if strings.Contains(worst.Text, "Incompatible ") { // The node's own check cannot see the NameNode's namespace.
+			return askWhichNamespace()
+		}
 	case fault.Volatile:
 		return ask(MoveEdits, "Which directory on a disk should hold the edits of %s? Move one node at a time: "+
 			"when 'journalnode safe-to-restart' allows it, stop the node, copy its edits directory with 'cp -a', "+
@@ -133,19 +146,12 @@ func (a adviser) nodesWithWorstFault(kind fault.Kind) []diagnose.Node {
 	return a.Select(func(n diagnose.Node) bool { return n.WorstFault().Kind == kind })
 }
 
-// startNode is the remedy for a node that is down. If the cluster has Java JournalNodes, it adds a warning, because
-// there is no way to tell whether a repair has left this node stopped on purpose (see stopAndApply).
-func (a adviser) startNode(dir string) fault.Remedy {
-	r := fault.Fault{Kind: fault.NotRunning}.Remedy(dir)
-	if a.Count(func(n diagnose.Node) bool { return n.Kind == admin.Java }) > 0 {
-		r.Note += ". If this is a Java JournalNode that a repair left stopped, switch it to gojn first"
-	}
-	return r
-}
-
 // forUnformatted advises running the join command on the unformatted nodes. That is possible only if a NameNode has
 // written to some other node that still votes.
 func (a adviser) forUnformatted(nodes []diagnose.Node) Advice {
+	if a.Count(isUnreachable) > 0 && !a.canJoin(nodes[0]) {
+		return Advice{}
+	}
 	if a.Count(votesWithEdits) > 0 {
 		locked := slices.ContainsFunc(nodes, func(n diagnose.Node) bool { return n.Health != nil && n.Health.Locked })
 		return a.onNodes(nodes, func(dir string) fault.Remedy {
@@ -167,6 +173,17 @@ func (a adviser) forUnformatted(nodes []diagnose.Node) Advice {
 	return a.onNodes(nodes, showDisk).thenAsk(Reinitialize, "Are the disks only unmounted, or is the journal new or permanently lost?")
 }
 
+// canJoin reports whether the other nodes that respond have all edits, which the join command requires.
+func (a adviser) canJoin(node diagnose.Node) bool {
+	others := quorum.Others{Nodes: len(a.Nodes)}
+	for _, n := range a.Select(func(n diagnose.Node) bool { return n.Address != node.Address && n.Error == "" }) {
+		others.Answers = append(others.Answers, n.QuorumNode())
+	}
+	return quorum.HaveAllEdits(others) == quorum.Yes
+}
+
+func hasSegments(n diagnose.Node) bool { return len(n.Segments) > 0 }
+
 func votesWithEdits(n diagnose.Node) bool { return n.VotingState() == quorum.VotesWithEdits }
 
 // forNoVote returns the advice for restoring a node's vote. If the other nodes can form a majority, it is enough that a
@@ -178,10 +195,13 @@ func (a adviser) forNoVote(n diagnose.Node) Advice {
 		}
 		return a.rollFor(n)
 	}
+	if a.Count(isUnreachable) > 0 { // No command restores a vote without a response from every node, unless it may lose edits.
+		return Advice{}
+	}
 	switch n.WorstFault().Kind {
 	case fault.Wiped:
 		if nodes := a.BlockingRecovery(); len(nodes) > 0 {
-			return askForLastEdits(nodes)
+			return a.askForLastEdits(nodes)
 		}
 		return a.forWipedMajority()
 	case fault.UnderRepair:
@@ -220,7 +240,7 @@ func byLastTxID(x, y diagnose.Node) int { return cmp.Compare(x.Last, y.Last) }
 // would refuse, so the advice is a question instead.
 func (a adviser) finishRepair(n diagnose.Node) Advice {
 	if nodes := a.LackingLastEdits(); len(nodes) > 0 {
-		return askForLastEdits(nodes)
+		return a.askForLastEdits(nodes)
 	}
 	if a.Count(diagnose.Node.LacksJournal) > 0 {
 		return ask(LastEdits, "The repair of %s needs each other node's edits, but a node is not formatted. Is its disk only unmounted? "+
@@ -233,7 +253,7 @@ func (a adviser) finishRepair(n diagnose.Node) Advice {
 	return a.onNodes([]diagnose.Node{n}, repair)
 }
 
-func askForLastEdits(nodes []diagnose.Node) Advice {
-	return ask(LastEdits, "The last edits are missing or corrupt on %s, and perhaps on every node. Which NameNode was active last, and "+
-		"does its directory have those edits?", diagnose.Names(nodes))
+func (a adviser) askForLastEdits(nodes []diagnose.Node) Advice {
+	return a.askWhetherLost().or(ask(LastEdits, "The last edits are missing or corrupt on %s, and perhaps on every node. "+
+		"Which NameNode was active last, and does its directory have those edits?", diagnose.Names(nodes)))
 }

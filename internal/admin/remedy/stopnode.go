@@ -54,12 +54,12 @@ func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 	var journals []string
 	neededBy, _ := a.checkStop(nodes[0])
 	for _, d := range neededBy {
-		if first := a.nestedFor(d).forNodes(d.Nodes); first.Question == nil && len(first.Next) > 0 {
+		if first := a.nestedFor(d).forNodes(slices.DeleteFunc(slices.Clone(d.Nodes), isUnreachable)); first.Question == nil && len(first.Next) > 0 {
 			return first
 		}
 		journals = append(journals, d.Journal)
 	}
-	return ask(StopNode, "Repairing %s requires downtime for %s, whose NameNode would lose its quorum while that node is stopped. "+
+	return a.checkSilentHosts().thenAsk(StopNode, "Repairing %s requires downtime for %s, whose NameNode would lose its quorum while that node is stopped. "+
 		"When may the affected NameNodes be stopped?",
 		nodes[0].Address, joinNames(journals))
 }
