@@ -29,6 +29,7 @@ const (
 	ruleAdviceRuns     = "no command that status names refuses"
 	ruleAdviceRecovers = "an operator who types what status says gets an active NameNode"
 	ruleAdviceMovesOn  = "status does not repeat advice that has changed nothing"
+	ruleAsksForHost    = "status asks whether a host is lost before it leads to --accept-loss"
 	ruleNoFalseLoss    = "status speaks of lost edits only if some may be"
 )
 
@@ -37,6 +38,8 @@ var errLossReported = errors.New("the operator is told of lost edits")
 
 // errNeedsSocket ends an outage when the remedy is allow-gap, because simulated nodes have no local socket.
 var errNeedsSocket = errors.New("the operator is told to allow a gap")
+
+var errCostsQuorum = errors.New("it costs the active NameNode its quorum")
 
 // errSkipsRest means that a step has told the operator to run status again.
 var errSkipsRest = errors.New("the operator skips the rest")
@@ -79,6 +82,7 @@ func (o *outage) followAdvice() string {
 		}
 		o.follows(fmt.Sprintf("status: %q, next %v", s.Causes, s.Lines()))
 		switch err = o.followStatus(s, repeats > 0); {
+		case err != nil && !errors.Is(err, errCostsQuorum) && o.openFirewall(): // The error or the manual names the host that is hidden.
 		case errors.Is(err, errNeedsSocket):
 			o.count("outage: ends with allow-gap")
 			return err.Error()
@@ -112,14 +116,9 @@ func describeStatus(s status.Status) string {
 	return fmt.Sprintf("%q, %q, next %v", s.Causes, problems, s.Lines())
 }
 
-// followStatus runs the steps of status and answers its question. If the same advice has come back, the operator replaces the
-// machine of a node that stays down, but only if no majority is ready without it or edits are in doubt.
+// followStatus runs the steps of status and answers its question. If the same advice has come back, the operator notices a firewall.
 func (o *outage) followStatus(s status.Status, repeated bool) error {
-	if n := o.staysDown; n != nil && repeated && (s.Ready() < s.Majority || s.EndangersEdits() || s.Has(diagnose.Formatted)) {
-		o.trace(" the operator replaces the machine of %s", history.Host(n.id))
-		o.staysDown, o.gone[n.id] = nil, false
-		n.loseDisk()
-		n.start()
+	if repeated && o.openFirewall() {
 		return nil
 	}
 	if a := o.newestWriter(); a != nil && repeated && !s.EndangersEdits() { // Without a majority it aborts at a client's next edit.
@@ -131,12 +130,27 @@ func (o *outage) followStatus(s status.Status, repeated bool) error {
 	if s.Question != nil && s.Question.Section == remedy.NotFormatted { // Its steps refuse, because the NameNodes are formatted.
 		return errLossReported
 	}
+	if o.mustChooseNameNode(s) {
+		o.activateLastActive()
+		return nil
+	}
 	if err := o.executeAll(s.Next); errors.Is(err, errSkipsRest) {
 		return nil
 	} else if err != nil || s.Question == nil {
 		return err
 	}
 	return o.answerQuestion(s)
+}
+
+var startsNameNode = regexp.MustCompile(`start hadoop-hdfs-(namenode|zkfc)|-transitionToActive`)
+
+// mustChooseNameNode reports whether the operator, who knows of a restored snapshot, activates the NameNode that was active last in
+// place of the steps. The manual says so for when all nodes are up. Otherwise status has to say it.
+func (o *outage) mustChooseNameNode(s status.Status) bool {
+	text := strings.Join(s.Lines(), "\n")
+	allRespond := s.Count(func(n diagnose.Node) bool { return !n.Reachable }) == 0
+	isWarned := strings.Contains(text, "restored from a snapshot")
+	return o.newestWriter() == nil && startsNameNode.MatchString(text) && (o.restored && allRespond || len(o.reverted) > 0 && isWarned)
 }
 
 // mayHaveLostEdits reports whether some transaction has no intact copy, or the nodes cannot rule that out.
@@ -198,6 +212,7 @@ func (o *outage) executeAll(steps []remedy.Step) error {
 		for count < len(steps) && steps[count].On == steps[0].On {
 			count++
 		}
+		wereDown := slices.DeleteFunc(hostsIn(steps[0].On), func(host int) bool { return host >= o.size || o.nodes[host].running() != nil })
 		for _, host := range hostsIn(steps[0].On) {
 			for _, step := range steps[:count] {
 				o.trace(" the operator types on %s: %s", history.Host(host), step.Command)
@@ -207,7 +222,7 @@ func (o *outage) executeAll(steps []remedy.Step) error {
 				o.letDaemonsAct()
 			}
 		}
-		hasStarted := func(host int) bool { return o.nodes[host].running() != nil }
+		hasStarted := func(host int) bool { return o.nodes[host].running() != nil && slices.Contains(wereDown, host) }
 		if strings.Contains(steps[0].Note, "If it starts, skip the rest") && slices.ContainsFunc(hostsIn(steps[0].On), hasStarted) {
 			return errSkipsRest
 		}
@@ -309,7 +324,7 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		n.disk.fix()
 	case is("systemctl"):
 		if words[1] != "start" && o.isNeededForQuorum(n) {
-			return errors.New("it costs the active NameNode its quorum")
+			return errCostsQuorum
 		}
 		if words[1] != "start" {
 			n.crash(history.Stop)

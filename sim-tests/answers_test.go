@@ -27,7 +27,12 @@ func (o *outage) answerQuestion(s status.Status) error {
 	o.trace(" the operator decides: %s", s.Question)
 	o.count("outage: answers " + string(section))
 	o.asked[section]++
+	if givesUp := strings.Contains(question, "accept the loss") || section == remedy.LastEdits; givesUp && o.staysDown != nil {
+		o.fail(ruleAsksForHost, "%s", s.Question)
+	}
 	switch section {
+	case remedy.LostHost:
+		o.answerLostHost(question)
 	case remedy.StopNode:
 		o.stopZKFCsAndNameNodes()
 	case remedy.RestartNameNode, remedy.HighPromise:
@@ -72,12 +77,22 @@ func (o *outage) answerQuestion(s status.Status) error {
 		node := s.NodesAt(address(hostsIn(question)[0], rpcPort).String())[0]
 		return o.withNodesStopped(question, commandForCopiedFiles(node.WorstFault()))
 	case remedy.NotFetched: // The gaps are harmless.
-	case remedy.Reinitialize, remedy.SaveNamespace:
+	case remedy.Reinitialize, remedy.SaveNamespace, remedy.OtherCluster:
 		return errLossReported
 	default:
 		return errors.New("the operator cannot answer that")
 	}
 	return nil
+}
+
+// answerLostHost follows "A host does not come back". The operator looks for a firewall first, and replaces only a machine that is lost.
+func (o *outage) answerLostHost(question string) {
+	if n := o.staysDown; !o.openFirewall() && n != nil && slices.Contains(hostsIn(question), n.id) {
+		o.trace(" the operator replaces the machine of %s", history.Host(n.id))
+		o.staysDown, o.gone[n.id] = nil, false
+		n.loseDisk()
+		n.start()
+	}
 }
 
 // commandForCopiedFiles returns the manual's command for a node that does not vote because files were copied in, if there is one.
@@ -144,6 +159,12 @@ func (o *outage) answerAhead() {
 func (o *outage) answerLastEdits(question string) error {
 	o.stopZKFCsAndNameNodes()
 	switch asked := o.asked[remedy.LastEdits]; {
+	case strings.Contains(question, "VERSION") && asked < 3:
+		for _, host := range hostsIn(question) {
+			o.repairWhileStopped(o.nodes[host], fsck.Repair{From: []fsck.Source{nameDirectory{o.lastActive(), o.version}}})
+		}
+	case strings.Contains(question, "VERSION"):
+		return errLossReported
 	case o.disaster == nil && !o.mayHaveLostEdits():
 		return o.withNodesStopped(question, "journalnode fsck --repair")
 	case o.disaster == nil:

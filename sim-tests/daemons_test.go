@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"gojn/internal/admin"
@@ -39,8 +40,9 @@ type daemons struct {
 	aborted *nameNode               // the NameNode that has last failed to become active
 
 	gone      [history.MaxNodes]bool // the JournalNodes' machines that do not even refuse a command's connection
-	defines   []hadoopconf.KV        // the -D options of the command that is being run
-	published []func()               // each closes the ports of one host
+	firewall  firewall
+	defines   []hadoopconf.KV // the -D options of the command that is being run
+	published []func()        // each closes the ports of one host
 }
 
 // chooseDaemons decides how the site runs its NameNodes. All ZKFCs run at first.
@@ -145,7 +147,11 @@ func (o *outage) openCluster(n *node) (*admin.Cluster, error) {
 	}
 	options.Dial = func(ctx context.Context, network, to string) (net.Conn, error) {
 		host := hostsIn(to)[0]
-		if (o.hidden && strings.HasSuffix(to, fmt.Sprint(":", zkfcPort))) || (host < history.MaxNodes && o.gone[host]) {
+		blocked := host != from.host && slices.Contains(o.firewall.hosts, host)
+		if blocked && o.firewall.kind == rejects {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
+		}
+		if blocked || (o.hidden && strings.HasSuffix(to, fmt.Sprint(":", zkfcPort))) || (host < history.MaxNodes && o.gone[host]) {
 			select { // net/http does not cancel a dial together with its request.
 			case <-ctx.Done():
 			case <-o.ctx.Done():

@@ -87,7 +87,8 @@ var losses = []incident{
 	{"all nodes are reverted", revertToSnapshot},
 }
 
-func revertToSnapshot(_ *outage, n *node) {
+func revertToSnapshot(o *outage, n *node) {
+	o.reverted[n] = true
 	n.crash(history.Kill)
 	n.disk.replace(n.snapshot.content)
 	n.disk.markSuspect()

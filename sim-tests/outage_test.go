@@ -20,6 +20,7 @@ import (
 	"gojn/internal/fault"
 	"gojn/servlet"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 const (
@@ -49,7 +50,10 @@ func TestOutagesWithOperator(t *testing.T) {
 		}
 		return *keepGoing || f.Rule == ""
 	})
+	combinations, pairs := total.take(combinationCounter), total.take(pairCounter)
 	t.Log(total.text(time.Since(began)))
+	t.Logf("covered %d of %d ordered pairs of incidents, and %d of their %d combinations with a lost host and a firewall",
+		pairs, len(incidents)*len(incidents), combinations, len(incidents)*len(incidents)*circumstances)
 	for _, h := range slices.Concat(incidents, olderFaults, losses) {
 		if total.counts["outage: "+h.name] == 0 && !t.Failed() && *outages >= 100 {
 			t.Errorf("never reached: %s", h.name)
@@ -67,58 +71,16 @@ type outage struct {
 	staysDown *node
 	// asked counts the questions of status by their section of the manual.
 	asked map[remedy.Section]int
+	// version is the NameNodes' VERSION file before a pair of incidents.
+	version storage.StorageInfo
+	// restored is set if the operator knows that nodes were restored from a snapshot, and that the other nodes cannot show it.
+	restored bool
 }
 
 // An incident is a fault that an outage inflicts, mostly on the given node.
 type incident struct {
 	name string
 	do   func(*outage, *node)
-}
-
-// incidents lists the incidents that an outage inflicts on a healthy cluster. They go beyond the faults of a history:
-// some need an operator, and some lose edits.
-var incidents = []incident{
-	{"a node is killed", func(_ *outage, n *node) { n.crash(history.Kill) }},
-	{"a disk is full", func(_ *outage, n *node) { n.disk.fill(1) }},
-	{"a disk hangs", func(_ *outage, n *node) { n.disk.withLock(func() { n.disk.hangs = true }) }},
-	{"a disk is lost", func(_ *outage, n *node) { n.loseDisk(); n.start() }},
-	{"a directory is emptied", func(o *outage, n *node) { o.emptyJournalDir(n) }},
-	{"a small file is damaged", func(o *outage, n *node) {
-		n.crash(history.Stop)
-		o.corruptMetadata(n, o.promiseIsRecoverable(n))
-		n.start()
-	}},
-	{"a promise is too high", func(_ *outage, n *node) {
-		if n.crash(history.Stop); n.retainsState() {
-			n.put("last-promised-epoch", fmt.Appendln(nil, n.promised()+1000))
-		}
-		n.start()
-	}},
-	{"a node is left behind", func(o *outage, n *node) { o.leaveBehind(n) }},
-	{"all disks are replaced in turn", func(o *outage, _ *node) {
-		for _, n := range o.nodes[:o.size] {
-			version := n.disk.read("VERSION") // dfs.journalnode.enable.sync.format would fetch this from a peer.
-			if n.loseDisk(); o.joinByCommand(n) != nil && version != nil && n.disk.content().MkdirAll(currentDir+"paxos", 0o700) == nil {
-				n.put("VERSION", version)
-			}
-			n.start()
-			time.Sleep(25 * time.Second)
-		}
-	}},
-	{"a host never returns", func(o *outage, n *node) {
-		o.loseHost(n)
-		if other := o.nodes[o.random.IntN(o.size)]; other != n { // The NameNode may then abort.
-			other.crash(history.Stop)
-			other.start()
-		}
-	}},
-	{"a format by mistake", func(o *outage, _ *node) {
-		wrong := o.namespace()
-		wrong.StorageInfo.NamespceID = new(1000 + o.random.Uint32N(1<<30))
-		o.formatSome(wrong, o.random)
-		o.killNameNodes()
-		o.stopFaults(nil)
-	}},
 }
 
 // loseHost kills a node for good. Its machine may be dead too.
@@ -131,7 +93,7 @@ func (o *outage) loseHost(n *node) {
 }
 
 // runOutage runs the operator's recovery at the end of a history and returns its outcome. A third of the seeds start
-// from the state that the history left. The others let the cluster recover, and then inflict new incidents or a disaster.
+// from the state that the history left. The others let the cluster recover, and then inflict a pair of incidents or a disaster.
 func (w *world) runOutage(seed uint64) string {
 	o := &outage{repairOperator: &repairOperator{world: w, random: rand.New(rand.NewPCG(seed, 3)), reverted: map[*node]bool{}},
 		asked: map[remedy.Section]int{}}
@@ -145,19 +107,7 @@ func (w *world) runOutage(seed uint64) string {
 			return o.runDisaster()
 		}
 		o.checkInQuorumDuringFailover()
-		for i := range 1 + o.random.IntN(3) {
-			h := incidents[o.random.IntN(len(incidents)-min(i, 1))] // A format is never combined with other incidents.
-			n := w.nodes[o.random.IntN(w.size)]
-			w.trace("the outage: %s: %s", h.name, history.Host(n.id))
-			w.count("outage: " + h.name)
-			if n.disk.faults().full || o.staysDown != nil { // The incident might need to write to the disk, or start the lost node.
-				continue
-			}
-			if h.do(o, n); strings.HasPrefix(h.name, "a format") {
-				time.Sleep(time.Minute) // Wait until every node has compared namespaces with its peers.
-				break
-			}
-		}
+		o.inflict(pairOfSeed(seed))
 	} else {
 		w.stopFaults(nil)
 		for _, n := range w.nodes[:w.size] {
@@ -172,8 +122,11 @@ func (w *world) runOutage(seed uint64) string {
 		o.finishOn(a.nameNode.id, history.Write)
 	}
 	time.Sleep(2 * settleTime)
-	o.checkAgreement()
-	if wiped := slices.DeleteFunc(slices.Clone(w.nodes[:w.size]), (*node).retainsState); len(wiped) >= history.Majority(w.size) {
+	if o.disaster == nil { // Only status compares the nodes in order to find a revert.
+		o.checkAgreement()
+	}
+	wiped := slices.DeleteFunc(slices.Clone(w.nodes[:w.size]), func(n *node) bool { return n.retainsState() && n != o.staysDown })
+	if o.disaster == nil && len(wiped) >= history.Majority(w.size) {
 		o.beginDisaster()
 	}
 	o.chooseDaemons()

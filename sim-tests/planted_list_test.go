@@ -379,6 +379,10 @@ var plantedFaults = []plantedFault{
 		"internal/admin/diagnose/preconditions.go", "case «!FAULT && »!confirmed:"}},
 	{"status waits for a host that never returns", byOutage(39), []string{
 		"internal/admin/diagnose/nodes.go", "return «!FAULT && »!lacksMajority(d) &&"}},
+	{"a dead host hides the faults of the other nodes", byOutage(21), []string{
+		"internal/admin/remedy/nodes.go", "«if FAULT && slices.ContainsFunc(faulty, isUnreachable) { return a.startNodes().or(a.checkSilentHosts()) }\n»\tfor _, n := range slices.DeleteFunc("}},
+	{"status activates a NameNode beside a dead host without a warning", byOutage(75), []string{
+		"internal/admin/remedy/namenodes.go", "a.Select(isUnreachable); «!FAULT && »len(unreachable) > 0"}},
 	{"a wiped node advises starting a NameNode", byOutage(46), []string{
 		srcHelp, "«if FAULT { return `roll the edits, or start a NameNode` }\n»\t\treturn fault.Roll + \" if a NameNode is active"}},
 	{"fsck advises starting a NameNode", byOutage(45), []string{

@@ -28,6 +28,13 @@ func (r *report) add(f seedResult) {
 	}
 }
 
+// take removes the counters whose names have the prefix, and returns how many there were.
+func (r *report) take(prefix string) int {
+	before := len(r.counts)
+	maps.DeleteFunc(r.counts, func(what string, _ int) bool { return strings.HasPrefix(what, prefix) })
+	return before - len(r.counts)
+}
+
 func (r *report) text(took time.Duration) string {
 	lines := []string{fmt.Sprintf("%d histories in %v, %.0f a minute", r.histories, took.Round(time.Second),
 		float64(r.histories)/took.Minutes())}

@@ -75,6 +75,8 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 		ctx, cancel := context.WithCancel(context.Background())
 		if h.Seed >= firstChangeSeed {
 			h = forChange(h)
+		} else if h.Seed >= firstOutageSeed && h.Seed%3 == 1 {
+			h = forPair(h)
 		}
 		w := newWorld(ctx, h, traces)
 		for i := 0; i < len(h.Steps) && !w.failed(); i++ {
