@@ -106,6 +106,10 @@ func (a Advice) Lines() []string {
 			lines = append(lines, "    # "+step.Warning)
 		}
 		line := "    " + step.Command
+		if guard, command, found := strings.Cut(step.Command, "; } && "); found { // A long guard would hide the command.
+			lines = append(lines, "    "+guard+"; } &&")
+			line = "    " + command
+		}
 		if i+1 < len(a.Next) && a.Next[i+1].Chained {
 			line += " &&"
 		}

@@ -65,3 +65,12 @@ func requireInManual(t *testing.T, section Section) {
 		t.Errorf("the manual has no section %s", section)
 	}
 }
+
+// TestGuardHasItsOwnLine: the command that a guard protects begins a line, and still depends on the guard.
+func TestGuardHasItsOwnLine(t *testing.T) {
+	advice := run("", Step{Command: "{ check || { complain; false; }; } && act", Note: "why"})
+	want := "next:\n    { check || { complain; false; }; } &&\n    act  # why"
+	if got := strings.Join(advice.Lines(), "\n"); got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
