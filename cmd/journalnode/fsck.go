@@ -30,7 +30,7 @@ func fsckCommand() *cli.Command {
 		Usage: "check and repair the journal on all nodes, or in one node's directory",
 		UsageText: `journalnode fsck [--repair] [--journal NAME]... [--json] [--config DIR]
 journalnode fsck [--repair [--dry-run] [--from PATH]... [--went-back] [--zkfcs-stopped]
-   [--accept-loss [--history-of NODE]]] [--journal NAME]... DIRECTORY
+   [--accept-loss [--history-of NODE [--last-txid TXID]]]] [--journal NAME]... DIRECTORY
 
 The command reads each finalized segment from each node, and checks ranges, checksums and epochs. It reports each faulty node and the
 command to run next. With DIRECTORY, which is an edits directory or one journal's directory, it checks the files there instead. The node
@@ -52,6 +52,8 @@ The exit code is 0 if nothing is wrong or everything was repaired, 1 if a fault 
 			&cli.BoolFlag{Name: "accept-loss", Usage: "repair even if some edits are in no reachable copy: EDITS MAY BE LOST"},
 			&cli.StringFlag{Name: "history-of",
 				Usage: "if the nodes' edit logs have diverged, keep that of `NODE` and discard the conflicting edits"},
+			&cli.Int64Flag{Name: "last-txid", DefaultText: "none",
+				Usage: "the edit log of --history-of ends at `TXID`: discard later segments, first on that node itself"},
 			zkfcsStoppedFlag(), targetConfigFlag(), preferBackupFlag(), maxWaitFlag(3*time.Minute)),
 		Action: toolAction(1, withDefaultConf(runFsck)),
 	}
@@ -65,6 +67,9 @@ func runFsck(t *tool) error {
 	}
 	if t.IsSet("history-of") && !t.Bool("accept-loss") {
 		return errors.New("--history-of discards acknowledged edits, and requires --accept-loss")
+	}
+	if t.IsSet("last-txid") && (t.String("history-of") == "" || t.Int64("last-txid") < 1) {
+		return errors.New("--last-txid needs --history-of and a positive txid")
 	}
 	check := checkNodes
 	if len(t.positional) > 0 {
@@ -121,6 +126,7 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		WentBack:     t.Bool("went-back"),
 		ZKFCsStopped: t.Bool("zkfcs-stopped"),
 		HistoryOf:    t.String("history-of"),
+		LastTxID:     storage.TxID(t.Int64("last-txid")),
 		Progress:     t.progress("segments"),
 		Show:         func(r fsck.Report) { printPlan(t, r) },
 		Warn:         func(text string) { t.notef("warning: %s", text) },

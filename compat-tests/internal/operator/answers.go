@@ -289,17 +289,45 @@ func (o *Operator) answerOverlap(question, older string) {
 	o.keepOnly(o.LastActive())
 }
 
-// answerDiverged discards what the active NameNode has written to the given nodes, which the test has made the shorter log.
+// proposedTxID matches the txid that fsck proposes as the end of the kept edit log.
+var proposedTxID = regexp.MustCompile(`proposes --last-txid (\d+)`)
+
+// answerDiverged discards what the active NameNode has written to the given nodes.
 func (o *Operator) answerDiverged(discarded []string) {
 	keep := o.Journals[slices.IndexFunc(o.Journals, func(j *hadoop.JournalNode) bool { return !slices.Contains(discarded, j.RPC) })]
 	wrong := o.Active()
 	o.StopZKFCs()
 	o.StopNameNodes()
-	commands := []string{"systemctl stop " + JournalNodeService, o.ManualCommands("history-of"), "systemctl start " + JournalNodeService}
-	for _, command := range commands {
-		for _, node := range discarded {
-			o.Paste(node, command, "KEEP="+keep.RPC)
+	const stop, start = "systemctl stop " + JournalNodeService, "systemctl start " + JournalNodeService
+	for _, node := range discarded {
+		o.Paste(node, stop)
+	}
+	var proposals []int64
+	for _, node := range discarded {
+		if output := o.Paste(node, o.ManualCommands("history-of"), "KEEP="+keep.RPC); proposedTxID.MatchString(output) {
+			proposals = append(proposals, o.NumberIn(output, proposedTxID.String()))
 		}
 	}
+	if len(proposals) > 0 {
+		variables := []string{"KEEP=" + keep.RPC, fmt.Sprint("TXID=", slices.Min(proposals))}
+		o.Paste(keep.RPC, stop+"\n"+o.ManualCommands("last-txid")+"\n"+start, variables...)
+		for _, node := range discarded {
+			o.Paste(node, o.ManualCommands("last-txid"), variables...)
+		}
+	}
+	for _, node := range discarded {
+		o.Paste(node, start)
+	}
 	o.keepOnly(o.Other(wrong))
+}
+
+// DiscardEditLogOf follows the manual to discard what the active NameNode has written to the given nodes.
+func (o *Operator) DiscardEditLogOf(nodes []*hadoop.JournalNode) {
+	o.BeginRepair()
+	o.Cite("fsck.md#diverged-edit-logs")
+	var addresses []string
+	for _, j := range nodes {
+		addresses = append(addresses, j.RPC)
+	}
+	o.answerDiverged(addresses)
 }

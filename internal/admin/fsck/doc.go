@@ -23,6 +23,7 @@
 //	plan.go          the order of the steps, and the steps for epochs and the vote
 //	planversion.go   replacing VERSION
 //	planhistory.go   detecting and discarding a diverged edit log
+//	plankept.go      finding the end of the edit log that is kept
 //	plansegments.go  fetching, repairing and finalizing segments
 //	plannamenodes.go checking that no ZKFC can activate the wrong NameNode
 //	source.go        the sources of segments: directories, nodes and backups

@@ -3,7 +3,6 @@ package fsck
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"gojn/internal/admin"
@@ -92,10 +91,9 @@ func (p *plan) build(ctx context.Context) {
 			"write a VERSION file with %s, because the segments in this directory belong to this journal", *version)
 	}
 	p.planCommitted(decision)
-	// Remove the oldest conflicting segment last, so that the conflict is still detected after an interruption.
-	for _, s := range slices.Backward(wrong) {
+	for _, s := range wrong {
 		p.addf(func(m *offline.Dir) error { return m.RemoveSegment(s) },
-			"GIVE UP %s: remove this segment, which has diverged from the chosen edit log", s.Name)
+			"GIVE UP %s: remove this segment, which is not part of the chosen edit log", s.Name)
 	}
 	p.planSegments(decision.Vote.DependsOnRepair())
 	if !decision.Vote.DependsOnRepair() {

@@ -151,6 +151,7 @@ type planCase struct {
 	own, others, from string
 	acceptLoss        bool
 	historyOf         string
+	lastTxID          storage.TxID
 	// want describes the directory after the repair, or is empty if nothing changes. It starts with "wiped" if the node
 	// does not vote, and with "back" if the repair has restored its vote.
 	want string
@@ -240,7 +241,7 @@ func (w *planHarness) peer(t *testing.T, h journalSpec) peers.Peer {
 
 // repair computes and executes the plan, and returns the text of its steps, refusals and advice.
 func (w *planHarness) repair(t *testing.T, c planCase, mem *memfs.Mem) string {
-	o := Repair{FS: mem, AcceptLoss: c.acceptLoss, HistoryOf: c.historyOf, Progress: noProgress}
+	o := Repair{FS: mem, AcceptLoss: c.acceptLoss, HistoryOf: c.historyOf, LastTxID: c.lastTxID, Progress: noProgress}
 	for _, words := range strings.FieldsFunc(c.from, func(r rune) bool { return r == ',' }) {
 		h := parseSpec(words)
 		o.From = append(o.From, &dirSource{fs: h.disk(t), name: "nn", dir: memRoot + "/current", info: h.info, segments: h.segments, explicitFile: h.is("picked")})
@@ -400,13 +401,54 @@ func TestPlan_DivergedHistory(t *testing.T) {
 		"in a file that is to be replaced": {own: "1-5 6+8~7", others: "1-5 6-10, 1-5 6-10", says: "from txid 6 on"},
 		"which has only its first":         {own: "1-5 6+6~6", others: "1-5 6-10, 1-5 6-10", want: "1-5 6-10"},
 
-		"given up":              {own: "1-5 6-10~8 11+15 c=12", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
-		"all of it":             {own: "1-5~3", others: all + "," + all, historyOf: "host-c", want: "wiped 1-5 6-10"},
-		"the open segment":      {own: "1-5 6-10 11+15~13", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
-		"nothing is that late":  {own: "1-5 c=5", others: "1-5 6-10? 8-12?, down", historyOf: "b", want: "wiped 1-5 c=5"},
-		"no such node":          {own: "1-5~3", others: all + "," + all, historyOf: "x", says: "x is not among the other"},
-		"the others differ too": {own: "1-5~3", others: all + "," + all + ", 6-10~8", historyOf: "b", says: "b and d have diverged from txid 6"},
+		"given up":                 {own: "1-5 6-10~8 11+15 c=12", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
+		"all of it":                {own: "1-5~3", others: all + "," + all, historyOf: "host-c", want: "wiped 1-5 6-10"},
+		"the open segment":         {own: "1-5 6-10 11+15~13", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
+		"the other has an overlap": {own: "1-5 c=5", others: "1-5 6-10? 8-12?, down", historyOf: "b", says: "breaks off at txid 10"},
+		"no such node":             {own: "1-5~3", others: all + "," + all, historyOf: "x", says: "x is not among the other"},
+		"the others differ too":    {own: "1-5~3", others: all + "," + all + ", 6-10~8", historyOf: "b", says: "b and d have diverged from txid 6"},
 	})
+}
+
+// TestPlan_KeptLog: no node copies from the kept node while that node may have segments of the other edit log. The operator then
+// names the last txid, at which the kept node is cut first.
+func TestPlan_KeptLog(t *testing.T) {
+	const other, mixed, kept = "1-5 6-10~8 11-15 16+18 c=17", "1-5 6-10 11-15 16+18 c=17, down", "1-5 6-10 c=5, down"
+	cases := map[string]planCase{
+		"a shared segment":          {own: other, others: mixed, says: "it ends at txid 18. This node proposes --last-txid 10"},
+		"a shared open segment":     {own: "1-5 6-10~8 11+15", others: "1-5 6-10 11+13, down", says: "proposes --last-txid 10"},
+		"within a passed segment":   {own: "1-5 6+20~8 11-15", others: mixed, says: "proposes --last-txid 10"},
+		"a gap":                     {own: other, others: "1-5 6-10 16+18, down", says: "breaks off at txid 10"},
+		"a passed open segment":     {own: other, others: "1-5 6-10 11+13~12 16+18, down", says: "proposes --last-txid 13"},
+		"this node has missed it":   {own: "1-5 6-10~8", others: mixed, says: "cannot tell to which edit log the segment from txid 11"},
+		"and the conflict":          {own: "1-5 11-15", others: mixed, says: "cannot tell to which edit log the segment from txid 6"},
+		"a later writer's commit":   {own: other, others: "1-5 6-10 c=17, down", says: "records txids as committed"},
+		"all is contradicted":       {own: other, others: "1-5 6-10 11-13~12 14+15, down", want: "back 1-5 6-10 11-13~12 14-15 c=0"},
+		"in the kept open segment":  {own: other, others: "1-5 6+9, down", want: "back 1-5 6-9"},
+		"which is only longer":      {own: "1-5 6-7 8+9", others: "1-5 6+8, down", want: "back 1-5 6-8"},
+		"the kept node is not cut":  {own: other, others: mixed, lastTxID: 10, says: "b has txids after 10"},
+		"it is":                     {own: other, others: kept, lastTxID: 10, want: "back 1-5 6-10"},
+		"another node is not":       {own: other, others: "1-5 6-10, 1-5 6-10 11-15", lastTxID: 10, says: "c is running"},
+		"no conflict is left":       {own: "1-5 6-10 11-15 c=15", others: kept, lastTxID: 10, want: "back 1-5 6-10 c=5"},
+		"a NameNode has more":       {own: other, others: kept, from: "11-15 16+18", lastTxID: 10, want: "back 1-5 6-10"},
+		"beyond the end":            {own: other, others: kept, lastTxID: 15, says: "ends at txid 10"},
+		"the kept log is the later": {own: other, others: mixed, lastTxID: 18, want: "back 1-5 6-10 11-15 16-18"},
+		"it has been continued":     {own: other, others: "1-5 6-10 11+12, 1-5 6-10 11+12", lastTxID: 10, says: "to a majority, up to txid 12"},
+		"it cannot be compared":     {own: "1-5 6-10~8 11-15~13", others: "1-5 11-15, down", lastTxID: 15, want: "back 1-5 11-15"},
+
+		"the kept node":            {own: other, historyOf: "a", others: "down, down", lastTxID: 10, want: "back 1-5 6-10~8 c=5"},
+		"with its open segment":    {own: "1-5 6+8 11-15 c=15", historyOf: "a", others: "down, down", lastTxID: 8, want: "back 1-5 6-8 c=5"},
+		"with nothing to cut":      {own: "1-5 6+8", historyOf: "a", others: "down, down", lastTxID: 8, saysNot: "refused"},
+		"within a segment":         {own: other, historyOf: "a", others: "down, down", lastTxID: 12, says: "no segment of this node ends"},
+		"without a txid":           {own: other, historyOf: "a", others: "down, down", says: "is not among the other"},
+		"beside a longer log":      {own: other, historyOf: "a", others: mixed, lastTxID: 10, says: "b is running"},
+		"beside a conflicting log": {own: other, historyOf: "a", others: kept, lastTxID: 10, says: "another history than b"},
+	}
+	for name, c := range cases {
+		c.acceptLoss, c.historyOf = true, cmp.Or(c.historyOf, "b")
+		cases[name] = c
+	}
+	runPlans(t, false, cases)
 }
 
 // TestPlan_Version: VERSION is replaced only if the edits prove that the directory belongs to the journal. The

@@ -24,7 +24,10 @@ func (p *plan) checkNameNodes(ctx context.Context) {
 			err = d.CheckVote(p.view.self, p.facts.MayLackEdits(p.dir.last), p.ZKFCsStopped)
 		}
 	}
-	const next = "when the ZKFCs are stopped, run this command again"
+	next := "when the ZKFCs are stopped, run this command again"
+	if p.LastTxID > 0 {
+		next = "when the ZKFCs and the NameNodes are stopped, run this command again"
+	}
 	switch {
 	case err == nil:
 	case p.DryRun:
@@ -34,7 +37,8 @@ func (p *plan) checkNameNodes(ctx context.Context) {
 	}
 }
 
-// checkDiscard returns an error if a ZKFC is running. It only warns of a NameNode, which may be writing the edit log that is kept.
+// checkDiscard returns an error if a ZKFC is running. A running NameNode is an error only with LastTxID. Otherwise it
+// causes a warning, because it may be writing the edit log that is kept.
 func (p *plan) checkDiscard(nameNodes []admin.NameNode) error {
 	const risk = "a NameNode that has the discarded edits must not become active"
 	if zkfcs := admin.WithZKFC(nameNodes, admin.ZKFCRunning); len(zkfcs) > 0 {
@@ -43,7 +47,12 @@ func (p *plan) checkDiscard(nameNodes []admin.NameNode) error {
 	if len(nameNodes) == 0 {
 		p.warnf("the site files name no NameNodes, so the command cannot check that they are stopped: %s", risk)
 	}
-	if running := slices.DeleteFunc(nameNodes, func(n admin.NameNode) bool { return !n.IsRunning() }); len(running) > 0 {
+	running := slices.DeleteFunc(nameNodes, func(n admin.NameNode) bool { return !n.IsRunning() })
+	switch {
+	case len(running) == 0:
+	case p.LastTxID > 0:
+		return fmt.Errorf("%s, and none may write after txid %d. Stop NameNode %s", risk, p.LastTxID, admin.Names(running))
+	default:
 		p.warnf("NameNode %s is running, but %s", admin.Names(running), risk)
 	}
 	return nil

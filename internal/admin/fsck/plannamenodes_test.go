@@ -56,6 +56,7 @@ func TestCheckNameNodes(t *testing.T) {
 		"discarded edits":           {drops: true},
 		"which a ZKFC could revive": {drops: true, options: all, open: []string{zkfc}, wantCanceled: true},
 		"which a NameNode may have": {drops: true, open: []string{nameNode}, wantWarning: "NameNode a is running"},
+		"or write after the end":    {drops: true, options: Repair{LastTxID: 5}, open: []string{nameNode}, wantCanceled: true},
 	} {
 		o := c.options
 		o.Cluster = clusterWithOpenPorts(t, c.open)

@@ -42,6 +42,7 @@ func (p *plan) findAvailable(ctx context.Context) {
 		oldest = finalized[0].First
 	}
 	from := finalizedByRange(p.From...)
+	maps.DeleteFunc(from, func(r storage.Range, _ []sourceFile) bool { return p.LastTxID > 0 && r.Last > p.LastTxID })
 	for _, r := range slices.Backward(slices.SortedFunc(maps.Keys(from), storage.CompareRanges)) {
 		if slices.ContainsFunc(known, func(s storage.Segment) bool { return rangeOf(s) == r }) {
 			p.available[r] = append(p.available[r], from[r]...)
@@ -262,7 +263,7 @@ func (p *plan) findTail(ctx context.Context) {
 	}
 	for _, source := range p.From {
 		for _, s := range source.Segments() {
-			if s.First == first {
+			if s.First == first && p.LastTxID == 0 { // Otherwise the kept node has the end of the log.
 				outside = append(outside, sourceFile{source, s})
 			}
 		}

@@ -33,7 +33,9 @@ type Repair struct {
 	ZKFCsStopped bool
 	// HistoryOf names the node whose edit log replaces the local one where the two diverge.
 	HistoryOf string
-	Progress  admin.Progress
+	// LastTxID, if not 0, is where that edit log ends. Later segments are discarded, on the node named by HistoryOf too.
+	LastTxID storage.TxID
+	Progress admin.Progress
 	// Show is called with the plan before its first step runs.
 	Show func(Report)
 	// Warn, if not nil, is called before Show with each risk that does not stop the repair.
