@@ -293,6 +293,14 @@ func (d *directory) fullReport(v *clusterView) Report {
 	if d.unreadable != nil {
 		return r
 	}
+	// A node that has missed a purge keeps older segments, and the gap after them is no fault.
+	start := admin.Quorum{Nodes: append(slices.Clip(v.others), v.own)}.First()
+	r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return f.Problem == Missing && f.Range.Last < start })
+	for i, f := range r.Findings {
+		if f.Problem == Missing {
+			r.Findings[i].Range.First = max(f.Range.First, start)
+		}
+	}
 	if why := d.MissingFile(); why != "" {
 		r.addf(d.root, Lost, storage.Range{}, "%s", why).Next = repairAdvice("", d.root)
 	}
