@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/base/shell"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/ssl"
 	"gojn/jnserver/peers"
@@ -103,7 +104,23 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 		c.FindJournals(ctx)
 	}
 	c.Journals, err = chooseJournals(c.Journals, errors.Join(errs...), o.Journals)
+	if uri := OwnQuorum(c.Conf); errors.Is(err, ErrNoJournals) && uri != "" {
+		err = fmt.Errorf("the JournalNodes are in dfs.namenode.edits.dir: add -D %s to the command. "+
+			"Do not set that key in the NameNode's site files, because a NameNode without HA does not start with it",
+			shell.Quote(sharedEditsKey+"="+uri))
+	}
 	return c, err
+}
+
+// OwnQuorum returns the qjournal URI in dfs.namenode.edits.dir, where a NameNode without HA lists its JournalNodes, or "".
+func OwnQuorum(conf *hadoopconf.Configuration) string {
+	site := &Site{Conf: conf}
+	for dir := range strings.SplitSeq(site.Get("dfs.namenode.edits.dir", site.Get("dfs.nameservices")), ",") {
+		if dir = strings.TrimSpace(dir); strings.HasPrefix(dir, "qjournal://") {
+			return dir
+		}
+	}
+	return ""
 }
 
 // ErrNoJournals is the error of Open if the configuration names no journal.

@@ -120,8 +120,11 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 		s.addf(Warning, "%v", err)
 	}
 	if len(journals) == 0 {
-		s.addf(Warning, "dfs.namenode.shared.edits.dir lists no JournalNodes: "+
-			"set the key to the same value as on the NameNodes, or this node cannot repair or sync segments")
+		advice := "set the key to the same value as on the NameNodes"
+		if uri := admin.OwnQuorum(c.conf); uri != "" {
+			advice = "start the node with -D and the value " + uri + " (a NameNode without HA does not start with that key in its site files)"
+		}
+		s.addf(Warning, "dfs.namenode.shared.edits.dir lists no JournalNodes: %s, or this node cannot repair or sync segments", advice)
 	}
 	for _, j := range journals {
 		list, err := others.Of(ctx, j)
