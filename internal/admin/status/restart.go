@@ -3,13 +3,35 @@ package status
 import (
 	"context"
 	"fmt"
+	"net"
+	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/restart"
+	"gojn/jnserver/peers"
 )
+
+// SafeToRestartNamed is like restart.CheckNamed, but resolves a name that no node has. If one DNS name stands for all nodes, they are
+// known only by their IP addresses.
+func SafeToRestartNamed(ctx context.Context, c *admin.Cluster, journals []diagnose.Diagnosis, name string) ([]restart.Verdict, error) {
+	verdicts, err := restart.CheckNamed(journals, name)
+	if err == nil {
+		return verdicts, nil
+	}
+	host, port, err := net.SplitHostPort(name)
+	if err != nil {
+		host = name
+	}
+	addresses := c.Resolve(ctx, peers.Peer{Host: host})
+	return restart.CheckSelected(journals, name, func(n diagnose.Node) bool {
+		isNode := func(a netip.AddrPort) bool { return a.Addr().String() == n.Peer.Host }
+		return slices.ContainsFunc(addresses, isNode) && (port == "" || port == strconv.Itoa(n.Peer.Port))
+	})
+}
 
 // SafeToRestartSelf is like restart.CheckNamed for this machine's node.
 func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnose.Diagnosis) ([]restart.Verdict, error) {
