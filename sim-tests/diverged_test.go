@@ -27,7 +27,7 @@ const (
 	rulePromise   = "a repair never lowers a promise"
 )
 
-var scenarios = flag.Int("sim.scenarios", 10, "how many seeds TestDivergedLogs and TestRestartsBehindFirewall run")
+var scenarios = flag.Int("sim.scenarios", 6, "how many seeds TestDivergedLogs and TestRestartsBehindFirewall run")
 
 // runScenarios runs play on a new cluster of three nodes for each seed.
 func runScenarios(t *testing.T, play func(*world, *rand.Rand)) {

@@ -14,6 +14,8 @@
 //	operator, undo     documented procedures: upgrades, formats, undo-format, joining and adding nodes
 //	mistakes           operator mistakes, and removing nodes
 //	fsck               fsck --repair
+//	diverged           fsck --repair --history-of
+//	firewall           safe-to-restart for a NameNode that refuses connections
 //	commands, backup,  the commands that read the open segment
 //	follower
 //	ledger             safety checks

@@ -120,7 +120,10 @@ func decideRestart(t *tool, cluster *admin.Cluster, journals []diagnose.Diagnosi
 	if t.Bool("self") {
 		return status.SafeToRestartSelf(t.ctx, cluster, journals)
 	}
-	return restart.CheckNamed(journals, strings.Join(t.positional, ""))
+	if t.Bool("after-start") && len(t.positional) == 0 {
+		return restart.CheckAfterStart(journals)
+	}
+	return status.SafeToRestartNamed(t.ctx, cluster, journals, strings.Join(t.positional, ""))
 }
 
 // printRestartVerdicts prints the verdict for every journal if the restart is safe, and otherwise only for the journals

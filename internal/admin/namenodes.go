@@ -86,6 +86,8 @@ type NameNode struct {
 	Segment storage.TxID `json:"-"`
 	// Tailer is set by PollNameNodes for a standby.
 	Tailer Tailer `json:"-"`
+	// LongestSilence is how long the NameNode may go without calling the JournalNodes while it is active. It is set by PollNameNodes.
+	LongestSilence time.Duration `json:"-"`
 }
 
 // Name returns the NameNode's ID, or its address if HA is not configured.

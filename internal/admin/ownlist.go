@@ -23,13 +23,14 @@ type OwnList struct {
 	OthersUp int
 }
 
-// PollNameNodes is like QueryNameNodes, but also sets ZKFC, OwnList, Segment and Tailer.
+// PollNameNodes is like QueryNameNodes, but also sets ZKFC, OwnList, Segment, Tailer and LongestSilence.
 func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode {
 	all := c.QueryNameNodes(ctx, j)
 	ctx, cancel := c.withNameNodeTimeout(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
 	for i, n := range all {
+		all[i].LongestSilence = c.longestSilence(len(all))
 		if n.ZKFCAddress != "" {
 			wg.Go(func() { all[i].ZKFC = c.probeZKFC(ctx, n.ZKFCAddress) })
 		}

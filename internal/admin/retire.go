@@ -11,6 +11,24 @@ import (
 // defaultRollPeriod is the default of dfs.ha.log-roll.period.
 const defaultRollPeriod = 2 * time.Minute
 
+// DefaultLongestSilence is NameNode.LongestSilence with the default settings, and also where no standby asks for rolls.
+const DefaultLongestSilence = 2 * defaultRollPeriod
+
+// longestSilence returns twice the period in which the standby among so many NameNodes makes the active one roll. A standby asks for
+// a roll only when it wakes up to read edits.
+func (c *Cluster) longestSilence(nameNodes int) time.Duration {
+	site := &Site{Conf: c.Conf}
+	roll, valid := parsePeriod(site.Get("dfs.ha.log-roll.period"))
+	if !valid || roll < 0 || nameNodes < 2 {
+		return DefaultLongestSilence
+	}
+	tail, valid := parsePeriod(site.Get("dfs.ha.tail-edits.period"))
+	if !valid {
+		tail = time.Minute
+	}
+	return 2 * max(roll, tail, time.Second)
+}
+
 // CheckAbandoned returns an error unless journal j appears to have no NameNode any more, and describes what it could not check. An idle
 // NameNode looks like a stopped one, except for the rolls that its standby triggers, so the nodes must have had no call for two
 // roll periods.

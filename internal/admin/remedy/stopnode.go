@@ -87,7 +87,7 @@ func (a adviser) checkStop(node diagnose.Node) (neededBy []diagnose.Diagnosis, c
 	var selection string
 	someUnaffected := false
 	for _, d := range a.allJournals() {
-		switch verdict := restart.Check(d, func(n diagnose.Node) bool { return a.sameNode(node, n) }); {
+		switch verdict := restart.CheckAsDiagnosed(d, func(n diagnose.Node) bool { return a.sameNode(node, n) }); {
 		case len(verdict.Nodes) == 0:
 		case verdict.Needed:
 			neededBy = append(neededBy, d)

@@ -40,11 +40,24 @@ func CheckNamed(journals []diagnose.Diagnosis, name string) ([]Verdict, error) {
 // CheckSelected is like CheckNamed, but the stops predicate selects the nodes. The name argument describes them in the
 // error that is returned if none matches. If name is empty, every journal gets a verdict.
 func CheckSelected(journals []diagnose.Diagnosis, name string, stops func(diagnose.Node) bool) ([]Verdict, error) {
+	return checkEach(journals, name, stops, Check)
+}
+
+// CheckAfterStart is like CheckNamed without a name, for a node that waits for a roll after its start. It does not wait for
+// a NameNode that refuses connections, which cannot be asked to roll.
+func CheckAfterStart(journals []diagnose.Diagnosis) ([]Verdict, error) {
+	return checkEach(journals, "", func(diagnose.Node) bool { return false }, CheckAsDiagnosed)
+}
+
+func checkEach(
+	journals []diagnose.Diagnosis, name string, stops func(diagnose.Node) bool,
+	check func(diagnose.Diagnosis, func(diagnose.Node) bool) Verdict,
+) ([]Verdict, error) {
 	var safe, unsafe []Verdict
 	var known []string
 	for _, d := range journals {
 		if name == "" || slices.ContainsFunc(d.Nodes, stops) {
-			if verdict := Check(d, stops); verdict.Safe {
+			if verdict := check(d, stops); verdict.Safe {
 				safe = append(safe, verdict)
 			} else {
 				unsafe = append(unsafe, verdict)
@@ -61,8 +74,19 @@ func CheckSelected(journals []diagnose.Diagnosis, name string, stops func(diagno
 }
 
 // Check decides whether the nodes for which stops returns true may be restarted. If there are none, it decides
-// whether one arbitrary node may be restarted.
+// whether one arbitrary node may be restarted. It does not take a refused connection for proof that the last writer is gone.
 func Check(d diagnose.Diagnosis, stops func(diagnose.Node) bool) Verdict {
+	d, doubt := withHiddenWriter(d)
+	verdict := CheckAsDiagnosed(d, stops)
+	if doubt != "" && (verdict.Safe || !d.Idle) { // What was not checked cannot have caused a no.
+		verdict.Reason += "; " + doubt
+	}
+	return verdict
+}
+
+// CheckAsDiagnosed is like Check, but takes a NameNode for stopped if its ports refuse connections. It is for callers that
+// must not wait after a crash.
+func CheckAsDiagnosed(d diagnose.Diagnosis, stops func(diagnose.Node) bool) Verdict {
 	stopping := d.Select(stops)
 	staying := slices.DeleteFunc(slices.Clone(d.Nodes), stops)
 	r := Verdict{Journal: d.Journal, Nodes: diagnose.Addresses(stopping), Faults: map[string]fault.Fault{}}

@@ -2,13 +2,16 @@ package restart
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/fault"
+	"gojn/jnserver/health"
 )
 
 func examine(first, now admin.Quorum, nameNodes ...admin.NameNode) diagnose.Diagnosis {
@@ -118,6 +121,51 @@ func TestWriterIsGone(t *testing.T) {
 		list, err := CheckNamed([]diagnose.Diagnosis{c.status}, "jn2")
 		if err != nil || c.status.Idle != c.gone || list[0].Safe != c.gone {
 			t.Errorf("%s: idle %t, %+v, %v", name, c.status.Idle, list, err)
+		}
+	}
+}
+
+// TestHiddenWriter: for the stop of a node, a NameNode that refuses connections counts as active while its segment is open and its
+// last call is recent. The diagnosis, and the wait after a node's start, are not affected.
+func TestHiddenWriter(t *testing.T) {
+	const down, standby = admin.NameNodeDown, admin.NameNodeStandby
+	for name, c := range map[string]struct {
+		caller           admin.NameNodeState
+		silence, longest time.Duration // A silence of 0 means that no node reports a call.
+		closed, safe     bool
+		says             string
+	}{
+		"a recent call":    {caller: down, silence: 5 * time.Second, says: "active behind a firewall for another 3m55s"},
+		"an idle writer":   {caller: down, silence: 3 * time.Minute},
+		"an old call":      {caller: down, silence: 4 * time.Minute, safe: true},
+		"rare rolls":       {caller: down, silence: 5 * time.Minute, longest: 20 * time.Minute},
+		"it is a standby":  {caller: standby, silence: time.Second, safe: true},
+		"no open segment":  {caller: down, silence: time.Second, closed: true, safe: true},
+		"no node can tell": {caller: down, safe: true, says: "not checked: whether a NameNode"},
+	} {
+		nameNodes := admintest.NameNodes("ns1", c.caller, down)
+		for i := range nameNodes {
+			nameNodes[i].IP, nameNodes[i].LongestSilence = netip.AddrFrom4([4]byte{10, 0, 0, byte(1 + i)}), c.longest
+		}
+		q := admintest.Working(3)
+		q.Nodes[0].Writing = admin.WritingNo // It has just been restarted.
+		for i := range q.Nodes[1:] {
+			n := &q.Nodes[1+i]
+			n.Clock, n.Health = time.Unix(1e9, 0), &health.Journal{}
+			if c.silence > 0 {
+				n.Health.LastCall = &health.WriterCall{Client: "10.0.0.1", At: n.Clock.Add(-c.silence)}
+			}
+			if c.closed {
+				n.Writing = admin.WritingNo
+			}
+		}
+		journals := []diagnose.Diagnosis{examine(q, q, nameNodes...)}
+		list, _ := CheckNamed(journals, "jn2")
+		if r := list[0]; r.Safe != c.safe || r.Needed == c.safe || !strings.Contains(r.Reason, c.says) {
+			t.Errorf("%s: %+v", name, r)
+		}
+		if afterStart, _ := CheckAfterStart(journals); !journals[0].Idle || !afterStart[0].Safe {
+			t.Errorf("%s: idle %t, after a start %+v", name, journals[0].Idle, afterStart)
 		}
 	}
 }
