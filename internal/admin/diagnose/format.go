@@ -27,11 +27,21 @@ func findFormat(d Diagnosis) []Finding {
 		return f.describe("the format has been undone on %s, but %s %s not restored yet", joinNames(plan.Done), joinNames(plan.Left), verb)
 	case d.Replaced == nil, d.formatWasAccepted():
 		return nil
+	case len(plan.States) == 0 && !d.formatReachedMajority(): // There is nothing to undo, and the nodes merely differ in their namespace.
+		return nil
 	case plan.Copy != "":
 		return f.describe("the journal was formatted more than once: you most likely want to restore the saved copy %s; "+
 			"'journalnode undo-format --dry-run' lists the other copies", plan.Copy)
 	}
 	return f.describe("%s", d.Replaced)
+}
+
+// formatReachedMajority reports whether a majority has the namespace of a node that reports a format.
+func (d Diagnosis) formatReachedMajority() bool {
+	return slices.ContainsFunc(d.Nodes, func(n Node) bool {
+		agrees := func(other Node) bool { return other.Formatted && !other.HasOtherNamespace(n.Namespace) }
+		return n.Health != nil && n.Health.Replaced != nil && d.Count(agrees) >= d.Majority
+	})
 }
 
 func (d Diagnosis) likelyUndo() quorum.LikelyUndo {

@@ -96,7 +96,7 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 				"Do not format anything.",
 			f.NameNode.Name())
 	case diagnose.NamespaceConflict:
-		return askWhichNamespace()
+		return a.askWhichNamespace()
 	case diagnose.AllWiped:
 		return a.forWipedMajority()
 	case diagnose.StraySegment:
@@ -152,8 +152,8 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 	return Advice{}
 }
 
-func askWhichNamespace() Advice {
-	return ask(OtherCluster, "Which namespace is in the NameNodes' VERSION files? Do not format anything.")
+func (a adviser) askWhichNamespace() Advice {
+	return a.askWhetherLost().or(ask(OtherCluster, "Which namespace is in the NameNodes' VERSION files? Do not format anything."))
 }
 
 // RestartBackup is the last step in undoing a format.

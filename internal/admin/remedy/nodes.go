@@ -109,11 +109,15 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 	case fault.OtherCluster:
 		agrees := func(n diagnose.Node) bool { return n.Formatted && !n.HasFaultKind(fault.OtherCluster) }
 		if a.Count(agrees) < a.Majority { // A repair lets only a majority overrule a VERSION file.
-			return a.askWhetherLost().or(askWhichNamespace())
+			return a.askWhichNamespace()
+		}
+		if n.Listed && n.Last == 0 { // A repair would refuse, because no edit proves that the directory belongs to this journal.
+			return a.askWhetherLost().or(ask(LostEdits, "%s has another namespace, and no edits. Is the right disk mounted? "+
+				"If so, may a repair move the files of its directory aside?", n.Address))
 		}
 	case fault.RefusedWriter:
 		if strings.Contains(worst.Text, "Incompatible ") { // The node's own check cannot see the NameNode's namespace.
-			return askWhichNamespace()
+			return a.askWhichNamespace()
 		}
 	case fault.Volatile:
 		return ask(MoveEdits, "Which directory on a disk should hold the edits of %s? Move one node at a time: "+
