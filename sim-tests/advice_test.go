@@ -342,7 +342,9 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		report, err := o.runRepair(n, fsck.Repair{ZKFCsStopped: strings.Contains(step.Note, diagnose.ConfirmZKFCs) && o.canConfirm()})
 		// If several nodes are broken, every repair but the last does what it can and then reports that it cannot query
 		// the other nodes. That is not a failure.
-		if refusal := refusals(report); refusal != "" && len(report.Plan) == 0 {
+		if refusal := refusals(report); refusal != "" && n.disk.faults().full {
+			n.disk.fix() // A node does not measure space for a journal that it cannot open, and TMPDIR is on the same disk.
+		} else if refusal != "" && len(report.Plan) == 0 {
 			return errors.New(refusal)
 		}
 		return err

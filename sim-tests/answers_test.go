@@ -77,7 +77,11 @@ func (o *outage) answerQuestion(s status.Status) error {
 		node := s.NodesAt(address(hostsIn(question)[0], rpcPort).String())[0]
 		return o.withNodesStopped(question, commandForCopiedFiles(node.WorstFault()))
 	case remedy.NotFetched: // The gaps are harmless.
-	case remedy.Reinitialize, remedy.SaveNamespace, remedy.OtherCluster:
+	case remedy.OtherCluster:
+		return o.answerOtherCluster()
+	case remedy.LostEdits:
+		o.repairWhileStopped(o.nodes[hostsIn(question)[0]], fsck.Repair{AcceptLoss: true})
+	case remedy.Reinitialize, remedy.SaveNamespace:
 		return errLossReported
 	default:
 		return errors.New("the operator cannot answer that")
@@ -93,6 +97,22 @@ func (o *outage) answerLostHost(question string) {
 		n.loseDisk()
 		n.start()
 	}
+}
+
+// answerOtherCluster follows "Incompatible namespaceID": it repairs the nodes that differ from the NameNodes, if some node does not. When
+// the question comes back, the operator lets the repair move the files aside.
+func (o *outage) answerOtherCluster() error {
+	isRight := func(n *node) bool { return n.contents().Info.NamespaceID == o.version.NamespaceID }
+	if o.version.NamespaceID == 0 || !slices.ContainsFunc(o.nodes[:o.size], isRight) {
+		return errLossReported
+	}
+	for _, n := range o.nodes[:o.size] {
+		if n.formatted() && !isRight(n) {
+			from := []fsck.Source{nameDirectory{o.lastActive(), o.version}}
+			o.repairWhileStopped(n, fsck.Repair{From: from, AcceptLoss: o.asked[remedy.OtherCluster] > 1})
+		}
+	}
+	return nil
 }
 
 // commandForCopiedFiles returns the manual's command for a node that does not vote because files were copied in, if there is one.

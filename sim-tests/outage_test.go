@@ -210,7 +210,11 @@ func (o *outage) checkAgreement() {
 		// If a node holds the segment of a refused writer, only the manifests may reveal that it is behind. The status
 		// command fetches them, but the nodes do not.
 		refusedStart := seen.Writing == admin.WritingYes && seen.Segment == 0 && o.newestWriter() == nil
-		if lacksUnreportedTxID(q.Reason, s) || refusedStart {
+		// The same holds if only nodes that have lost their writer's epoch are ahead of it.
+		isAhead := func(other diagnose.Node) bool { return other.Last > seen.Last }
+		provesProgress := func(other diagnose.Node) bool { return isAhead(other) && other.Writer > 0 }
+		unproven := seen.Writing == admin.WritingYes && s.Count(isAhead) > 0 && s.Count(provesProgress) == 0
+		if lacksUnreportedTxID(q.Reason, s) || refusedStart || unproven {
 			answers = answers[1:]
 		}
 		if slices.Contains(answers, !q.InQuorum) {
