@@ -107,6 +107,18 @@ func (a adviser) checkStop(node diagnose.Node) (neededBy []diagnose.Diagnosis, c
 	return neededBy, fault.SafeToStop + " && " + stop
 }
 
+// hiddenWriterNote returns a warning if a NameNode that seems to have just stopped would need the node. The step does not wait until
+// that is certain, because it would delay the repair after a crash.
+func (a adviser) hiddenWriterNote(node diagnose.Node) string {
+	for _, d := range a.allJournals() {
+		if restart.Check(d, func(n diagnose.Node) bool { return a.sameNode(node, n) }).Needed {
+			return "only if the NameNodes of " + d.Journal + " are really stopped: behind a firewall that rejects connections, " +
+				"the active one would abort"
+		}
+	}
+	return ""
+}
+
 // sameNode reports whether two entries in the lists of JournalNodes lead to the same process.
 func (a adviser) sameNode(x, y diagnose.Node) bool {
 	sharesIP := slices.ContainsFunc(a.Resolved[x.Address],
@@ -140,7 +152,7 @@ func (a adviser) stopAndApply(n diagnose.Node, remedy nodeRemedy) []Step {
 		r.Note = "if it asks for " + diagnose.ConfirmZKFCs + ", add that to confirm that no ZKFC is running"
 	}
 	_, stop := a.checkStop(n)
-	steps := []Step{{Command: stop}, {Command: r.Command, Note: r.Note, Chained: true}}
+	steps := []Step{{Command: stop, Note: a.hiddenWriterNote(n)}, {Command: r.Command, Note: r.Note, Chained: true}}
 	if !n.IsGojn() {
 		votes := fmt.Sprintf("test -e %s && ! grep -s ^withheld %s",
 			inCurrent(dir, storage.PromisedName), shell.Quote(path.Join(dir, storage.VoteName)))
