@@ -3,6 +3,7 @@ package simtests
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"regexp"
@@ -14,7 +15,6 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/change"
 	"gojn/internal/admin/remedy"
-	"gojn/internal/admin/status"
 	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver/peers"
 	"gojn/sim-tests/history"
@@ -26,27 +26,28 @@ const (
 	ruleChangeCalm  = "without faults, status reports no disaster during a change, and restarts nothing"
 	ruleChangeLists = "the lists that NameNodes run with differ by one node at most"
 	ruleChangeVote  = "a wiped member does not get its vote as a new node"
+	ruleChangeStart = "change-nodes starts no NameNode while status says that edits are in danger"
+	ruleChangeKeeps = "change-nodes asks before it shortens the list for a node that is merely down"
+	ruleChangeZKFC  = "change-nodes does not restart the active NameNode for a dead ZKFC"
+	ruleChangeHelps = "change-nodes does not repeat advice that has not helped"
 )
 
 // firstChangeSeed is the lowest seed that changes the set of nodes, instead of running its history's steps.
 const firstChangeSeed = 2_000_000_000
 
-var changes = flag.Int("sim.changes", 26, "how many seeds TestChangesWithGuide runs")
+var changes = flag.Int("sim.changes", 24, "how many seeds TestChangesWithGuide runs")
 
 // A kindOfChange lists the nodes before and after a change.
 type kindOfChange struct {
 	name     string
 	from, to []int
 	lost     bool // the leaving nodes' hosts are gone
-	oldDir   bool // the new nodes have directories from earlier
-	early    bool // the site files get the final list before the change begins
 }
 
 var kindsOfChange = []kindOfChange{
 	{name: "one to three", from: []int{0}, to: []int{0, 1, 2}},
 	{name: "two to three", from: []int{0, 1}, to: []int{0, 1, 2}},
 	{name: "three to five", from: []int{0, 1, 2}, to: []int{0, 1, 2, 3, 4}},
-	{name: "three to five with old directories", from: []int{0, 1, 2}, to: []int{0, 1, 2, 3, 4}, oldDir: true},
 	{name: "five to three", from: []int{0, 1, 2, 3, 4}, to: []int{0, 2, 4}},
 	{name: "five to three, of which two are lost", from: []int{0, 1, 2, 3, 4}, to: []int{0, 1, 2}, lost: true},
 	{name: "four to three", from: []int{0, 1, 2, 3}, to: []int{0, 1, 3}},
@@ -55,13 +56,10 @@ var kindsOfChange = []kindOfChange{
 	{name: "a move of two", from: []int{0, 1, 2}, to: []int{0, 3, 4}},
 	{name: "a move of the only node", from: []int{0}, to: []int{1}},
 	{name: "a move of a lost node", from: []int{0, 1, 2}, to: []int{0, 1, 3}, lost: true},
-	{name: "a former member returns, and the files were changed first", from: []int{0, 1, 2}, to: []int{0, 1, 3}, oldDir: true, early: true},
 }
 
-func kindOfSeed(seed uint64) kindOfChange { return kindsOfChange[seed%uint64(len(kindsOfChange))] }
-
-// TestChangesWithGuide: an operator who follows change-nodes finishes each kind of change, and loses no acknowledged edit, although between
-// any two steps daemons restart, the ZKFCs fail over, batches are torn, and one disk or host is lost.
+// TestChangesWithGuide: an operator who follows change-nodes finishes each kind of change, and loses no acknowledged edit, despite one slip
+// and one fault, and although between any two steps daemons restart, the ZKFCs fail over, and batches are torn.
 func TestChangesWithGuide(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
@@ -70,24 +68,30 @@ func TestChangesWithGuide(t *testing.T) {
 	began, total := time.Now(), newReport()
 	record := func(f seedResult) bool {
 		if total.add(f); f.Rule != "" {
-			t.Errorf("-run TestHistories -sim.trace -sim.seed=%d: %s: %s: %s", f.Seed, kindOfSeed(f.Seed).name, f.Rule, f.Why)
+			p := planOfSeed(f.Seed)
+			t.Errorf("-run TestHistories -sim.trace -sim.seed=%d: %s; %s: %s: %s", f.Seed, p.name, p.pairName(), f.Rule, f.Why)
 		}
 		return *keepGoing || f.Rule == ""
 	}
 	runSeeds(t.Context(), self, firstChangeSeed+*firstSeed, *changes, record)
-	runSeeds(t.Context(), self, firstChangeSeed+660, 1, record) // A reversed change leaves the abandoned list in the nodes' files.
+	runSeeds(t.Context(), self, firstChangeSeed+181, 1, record) // The files of a move have the final list, and the leaving host dies.
+	covered := total.take(changePairCounter)
 	t.Log(total.text(time.Since(began)))
+	t.Logf("%d of %d pairs of a slip and a fault have happened", covered, changePairs)
 	for _, kind := range kindsOfChange {
-		if total.counts["change: finishes "+kind.name] == 0 && !t.Failed() && *changes >= len(kindsOfChange) {
+		if total.counts["change: finishes "+kind.name] == 0 && !t.Failed() && *changes >= 2*changePairs {
 			t.Errorf("never finished: %s", kind.name)
 		}
 	}
 }
 
+// changePairCounter begins the name under which the report counts the finished changes in which a slip and a fault have happened.
+const changePairCounter = "change: pair: "
+
 // forChange returns a history without steps, on the site with which the seed's change begins.
 func forChange(h history.History) history.History {
 	h.Steps = nil
-	h.Nodes = len(kindOfSeed(h.Seed).from)
+	h.Nodes = len(planOfSeed(h.Seed).from)
 	h.SyncEvery = max(h.SyncEvery, time.Second)
 	h.FullSize = false
 	return h
@@ -96,14 +100,24 @@ func forChange(h history.History) history.History {
 // A changeOperator follows change-nodes on a cluster that is disturbed between the steps.
 type changeOperator struct {
 	*outage
-	kindOfChange
+	plannedChange
 	request change.Request
 	// disturbances is how many more times something may happen between two steps. quiet is set if that has been 0 from the start.
 	disturbances int
 	quiet        bool
-	// mayLose is set until a disk has been wiped or a host has died. wiped is the node that the operator has yet to join again.
-	mayLose bool
-	wiped   *node
+	// faultIn is the number of steps until the fault is due. struck is set once it has happened, and reversed once the change has been.
+	faultIn          int
+	struck, reversed bool
+	// early is set while the files are more than one node ahead, and no NameNode has started with them.
+	early bool
+	// firewall is set while the NameNodes cannot reach the new nodes, and admitsRoot if a step on their hosts can.
+	firewall, admitsRoot bool
+	// wiped is the node that the operator has yet to join again, and down the one to start again.
+	wiped, down   *node
+	inSafeMode    *nameNode
+	safeModeBegan time.Time
+	// repeats counts the advice by its reason.
+	repeats map[string]int
 	// writing is the list that the steps in progress write into the site files, if they do.
 	writing []int
 }
@@ -111,7 +125,8 @@ type changeOperator struct {
 // runChange runs the seed's change, and then checks that any majority of the new list has all edits.
 func (w *world) runChange(seed uint64) string {
 	random := rand.New(rand.NewPCG(seed, 4))
-	o := &changeOperator{outage: &outage{repairOperator: &repairOperator{world: w, random: random}}, kindOfChange: kindOfSeed(seed)}
+	o := &changeOperator{outage: &outage{repairOperator: &repairOperator{world: w, random: random}}, plannedChange: planOfSeed(seed)}
+	o.repeats = map[string]int{}
 	defer o.unpublish()
 	o.prepare()
 	const rounds = 300
@@ -122,17 +137,16 @@ func (w *world) runChange(seed uint64) string {
 			break
 		}
 		o.trace("  change-nodes: %s %q", advice.Reason, advice.Lines())
-		if advice.Done && o.disturbances == 0 {
+		if o.slip.reverses && !o.reversed && (advice.Done || o.random.IntN(10) == 0) {
+			o.reverse()
+			continue
+		}
+		if advice.Done {
 			return o.checkResult()
 		}
-		if advice.Done { // Nothing may happen after the last answer.
-			o.disturbances = 0
-		}
+		o.checkAdvice(advice)
 		if o.follow(advice); o.quiet {
 			o.checkStatus()
-		}
-		if o.disturbances > 0 && len(o.request.Lost) == 0 && !o.early && o.random.IntN(60) == 0 {
-			o.reverse()
 		}
 		if round == rounds {
 			o.fail(ruleChangeEnds, "%s %q", advice.Reason, advice.Lines())
@@ -141,12 +155,15 @@ func (w *world) runChange(seed uint64) string {
 	return "not finished"
 }
 
-// reverse swaps --from and --to.
+// reverse swaps --from and --to. A host that is gone can be in neither.
 func (o *changeOperator) reverse() {
 	o.trace("the operator reverses the change")
-	o.count("change: is reversed")
+	o.reversed = true
 	o.from, o.to = o.to, o.from
 	o.request.From, o.request.To = o.request.To, o.request.From
+	if len(o.request.Lost) > 0 {
+		o.declareLost()
+	}
 }
 
 func addressesOf(hosts []int) (nodes []peers.Peer) {
@@ -171,7 +188,7 @@ func (o *changeOperator) prepare() {
 	for i, id := range hosts[:min(len(hosts), o.random.IntN(2*history.NameNodes), history.NameNodes)] {
 		o.nameNodes[i].sharesHostWith = o.nodes[id]
 	}
-	o.automatic = o.random.IntN(4) > 0
+	o.automatic = o.random.IntN(4) > 0 || o.fault.name == deadZKFC
 	o.hidden = o.automatic && o.random.IntN(6) == 0
 	o.restarts = o.random.IntN(2) == 0
 	o.startZKFCs()
@@ -180,48 +197,41 @@ func (o *changeOperator) prepare() {
 	for i := range 4 {
 		o.write(false)
 		o.finishOn(o.newestWriter().nameNode.id, history.Roll)
-		if i == 1 && o.oldDir {
-			o.leaveOldDirectories()
-			if o.random.IntN(3) > 0 { // Otherwise the directories are copies, which have the writer's epoch.
-				o.activate(1)
-			}
+		if i == 1 && o.slip.newNodes != nil {
+			o.slip.newNodes(o)
 		}
 	}
-	for _, id := range o.from {
-		if o.lost && !slices.Contains(o.to, id) {
+	for _, id := range except(o.from, o.to) {
+		if o.lost {
 			o.loseHost(o.nodes[id])
 		}
 	}
-	if o.early {
-		o.setAllFiles(o.to)
-		o.oldDirectoriesStart()
-	}
-	o.quiet = o.random.IntN(8) == 0 && !o.lost && !o.oldDir
+	o.admitsRoot = o.random.IntN(2) == 0
+	o.quiet = o.pairName() == "no slip; no fault" && !o.lost
 	if !o.quiet {
-		o.disturbances, o.mayLose = 1+o.random.IntN(30), !o.lost
+		o.disturbances = o.random.IntN(20)
 	}
-	o.trace("%s; automatic failover: %t, systemd restarts NameNodes: %t", o.name, o.automatic, o.restarts)
-}
-
-// oldDirectoriesStart starts the new nodes and stops the NameNodes, as if the operator had meant to restart everything with the new files.
-func (o *changeOperator) oldDirectoriesStart() {
-	o.write(true)
-	o.controlNameNodes("stop")
-	for _, id := range o.to {
-		o.nodes[id].start()
+	if o.random.IntN(2) == 0 && !o.slip.early {
+		o.faultIn = o.random.IntN(15 * distance(o.from, o.to))
+	}
+	o.trace("%s; %s; automatic failover: %t, systemd restarts NameNodes: %t", o.name, o.pairName(), o.automatic, o.restarts)
+	o.strike()
+	if o.slip.early {
+		o.changeFilesFirst()
 	}
 }
 
-// leaveOldDirectories gives the new nodes the files that the first node has now, as if they had left the cluster at this point.
-func (o *changeOperator) leaveOldDirectories() {
-	names := []string{"VERSION", "last-promised-epoch", "last-writer-epoch"}
-	for _, s := range o.nodes[0].disk.segments() {
-		names = append(names, s.Name)
-	}
-	for _, n := range o.nodes[len(o.from):o.size] {
-		_ = n.disk.content().MkdirAll(currentDir+"paxos", 0o700) // The disk is empty.
-		for _, name := range names {
-			n.put(name, o.nodes[0].disk.read(name))
+// changeFilesFirst gives all files the final list. The operator may also have begun to restart everything with them.
+func (o *changeOperator) changeFilesFirst() {
+	o.setAllFiles(o.to)
+	o.early = distance(o.from, o.to) > 1
+	if o.slip.restartsAll {
+		o.write(true)
+		o.controlNameNodes("stop")
+		for _, id := range o.added() {
+			if !o.gone[id] {
+				o.nodes[id].start()
+			}
 		}
 	}
 }
@@ -240,6 +250,7 @@ func (o *changeOperator) setAllFiles(list []int) {
 }
 
 func (o *changeOperator) ask() (change.Advice, error) {
+	o.reportSafeMode()
 	c, err := o.openCluster(nil)
 	if err != nil {
 		return change.Advice{}, err
@@ -249,19 +260,41 @@ func (o *changeOperator) ask() (change.Advice, error) {
 
 // checkStatus checks that status does not alarm the operator, or work against the guide.
 func (o *changeOperator) checkStatus() {
-	c, err := o.openCluster(nil)
-	if err != nil {
-		o.fail(ruleChangeCalm, "%v", err)
-		return
+	s, err := o.status(true)
+	steps := strings.Join(s.Lines(), "\n")
+	if err != nil || s.EndangersEdits() || strings.Contains(steps, "systemctl") || strings.Contains(steps, "haadmin") {
+		o.fail(ruleChangeCalm, "%q %s %v", s.Causes, steps, err)
 	}
-	report, err := status.Report(o.ctx, c)
-	if err != nil {
-		o.fail(ruleChangeCalm, "%v", err)
-		return
+}
+
+// maxChangeRepeats is how often the guide may give the same reason with steps or a question, once nothing disturbs the change.
+const maxChangeRepeats = 12
+
+// checkAdvice checks the advice before the operator follows it.
+func (o *changeOperator) checkAdvice(advice change.Advice) {
+	lines := strings.Join(advice.Lines(), "\n")
+	starts := strings.Contains(lines, "systemctl start hadoop-hdfs-") || strings.Contains(lines, "-transitionToActive")
+	if starts && o.newestWriter() == nil {
+		if s, err := o.status(true); err != nil || s.EndangersEdits() {
+			o.fail(ruleChangeStart, "%s: %q %v", advice.Reason, s.Causes, err)
+		}
 	}
-	steps := strings.Join(report[0].Lines(), "\n")
-	if report[0].EndangersEdits() || strings.Contains(steps, "systemctl") || strings.Contains(steps, "haadmin") {
-		o.fail(ruleChangeCalm, "%q %s", report[0].Causes, steps)
+	if strings.Contains(advice.Reason, "no graceful failover") && !strings.Contains(lines, remedy.ZKFCUnit) && !o.hidden &&
+		slices.ContainsFunc(o.nameNodes[:], func(n *nameNode) bool { return !o.zkfc[n.id] && !o.isGone(n) }) {
+		o.fail(ruleChangeZKFC, "%s", advice.Reason)
+	}
+	if files := o.siteFiles[operatorHost]; o.down != nil && slices.Contains(files, o.down.id) && len(except(o.to, files)) > 0 &&
+		strings.HasPrefix(advice.Reason, "the next list is") && len(hostsIn(advice.Reason)) < len(files) &&
+		!slices.ContainsFunc(o.nameNodes[:], func(n *nameNode) bool { return distance(n.list, files) > 0 }) {
+		o.fail(ruleChangeKeeps, "%s", advice.Reason)
+	}
+	if o.disturbances == 0 && (len(advice.Next) > 0 || advice.Question != nil) {
+		if o.repeats[advice.Reason]++; o.repeats[advice.Reason] > maxChangeRepeats {
+			o.fail(ruleChangeHelps, "%s %s", advice.Reason, lines)
+		}
+	}
+	if blamesFirewall := strings.Contains(advice.Reason+lines, "firewall probably"); o.firewall && blamesFirewall && o.repeats[advice.Reason] > 1 {
+		o.setFirewall(open)
 	}
 }
 
@@ -380,6 +413,8 @@ func (o *changeOperator) executeOnNameNode(host int, command string) error {
 			o.setList(host, hostsIn(uris[len(uris)-1])) // The message asks for that.
 			return errors.New("the host had another list")
 		}
+	case strings.Contains(command, "/dev/tcp/"):
+		return o.probePort(host, command)
 	case last == remedy.NameNodeUnit:
 		o.controlNameNode(id, words[1])
 		o.early = false
@@ -395,6 +430,20 @@ func (o *changeOperator) executeOnNameNode(host int, command string) error {
 		return errors.New("the operator cannot do that")
 	case o.finishOn(o.newestWriter().nameNode.id, history.Roll) != done:
 		return errors.New("the roll has failed")
+	}
+	return nil
+}
+
+// probePort runs the step that checks a connection. If a firewall makes it fail, the operator opens that firewall.
+func (o *changeOperator) probePort(from int, command string) error {
+	to := hostsIn(command)[0]
+	switch {
+	case !strings.Contains(command, fmt.Sprint("/", rpcPort)): // It waits for a ZKFC that has just been started.
+	case o.nodes[to].running() == nil:
+		return errors.New("the node is not running")
+	case !o.admitsRoot && o.net.cuts[from][to] != open:
+		o.setFirewall(open)
+		return errors.New("a firewall rejects the connection")
 	}
 	return nil
 }
@@ -417,6 +466,11 @@ func (o *changeOperator) answer(advice change.Advice) {
 	o.failIfQuiet("%s %s", advice.Reason, text)
 	n := o.nodes[hostsIn(advice.Reason)[0]%history.MaxNodes]
 	switch {
+	case o.down != nil:
+		o.down.start()
+		o.down = nil
+	case o.inSafeMode != nil && strings.Contains(advice.Reason, safeModeText):
+		o.inSafeMode = nil
 	case strings.Contains(text, "--lost") && o.declareLost():
 	case o.wiped != nil && o.rejoin():
 	case strings.Contains(text, "move the directory"):
@@ -426,12 +480,33 @@ func (o *changeOperator) answer(advice change.Advice) {
 		o.setList(n.id, o.siteFiles[operatorHost])
 		n.crash(history.Stop)
 		n.start()
+	case strings.Contains(text, "Which list did the last active NameNode have?"):
+		o.answerLastList(hostsIn(uriInText.FindString(text)))
 	case strings.Contains(text, "the way back"):
 		o.goBack(hostsIn(uriInText.FindString(text)))
 	}
 }
 
-// declareLost names the hosts that are gone in --lost, and takes them out of --to. It reports whether that changes anything.
+// answerLastList tells the truth about the last active NameNode's list, but trusts the guide's guess if that is close enough.
+func (o *changeOperator) answerLastList(guess []int) {
+	last := o.lastWritersList()
+	isFar := func(n *nameNode) bool { return o.runs(n) && distance(n.list, last) > 1 }
+	switch {
+	case distance(o.siteFiles[operatorHost], last) <= 1 && !slices.ContainsFunc(o.nameNodes[:], isFar):
+		id := slices.IndexFunc(o.nameNodes[:], func(n *nameNode) bool { return !o.isGone(n) })
+		o.controlNameNode(id, "start")
+		if o.newestWriter() == nil {
+			o.activate(id)
+		}
+	case distance(guess, last) <= 1:
+		o.goBack(guess)
+	default:
+		o.goBack(last)
+	}
+}
+
+// declareLost names the hosts that are gone in --lost, and replaces them in --to while there are other hosts. It reports whether that
+// changes anything.
 func (o *changeOperator) declareLost() bool {
 	var gone []int
 	for id := range o.size {
@@ -440,7 +515,11 @@ func (o *changeOperator) declareLost() bool {
 		}
 	}
 	isNews := len(gone) > len(o.request.Lost)
-	o.to = slices.DeleteFunc(slices.Clone(o.to), func(id int) bool { return o.gone[id] })
+	wanted := len(o.to)
+	if o.to = except(o.to, gone); len(o.to) < wanted && o.size < history.MaxNodes {
+		o.to = append(o.to, o.size)
+		o.size++
+	}
 	o.request.To, o.request.Lost = addressesOf(o.to), addressesOf(gone)
 	return isNews
 }
@@ -490,6 +569,9 @@ func (o *changeOperator) runs(n *nameNode) bool { return o.standby[n.id] || n.ac
 
 // checkResult checks the state of the daemons. Then each NameNode takes over from the fsimage, without as many nodes as it can spare.
 func (o *changeOperator) checkResult() string {
+	if o.admitsRoot { // Nothing shows such a firewall in front of a NameNode that has never had to write.
+		o.setFirewall(open)
+	}
 	for _, n := range o.nodes[:o.size] {
 		stays := slices.Contains(o.to, n.id)
 		if stays != (n.running() != nil) || (stays && len(o.to) > 2 && distance(n.startedWithList, o.to) > 0) {
@@ -501,7 +583,8 @@ func (o *changeOperator) checkResult() string {
 	}
 	remaining := slices.DeleteFunc(slices.Clone(o.nameNodes[:]), o.isGone)
 	for _, n := range remaining {
-		if distance(n.list, o.to) > 0 || o.zkfc[n.id] != o.automatic || !o.runs(n) {
+		lacksZKFC := o.zkfc[n.id] != o.automatic && o.fault.name != deadZKFC // They may have died after the last failover.
+		if distance(n.list, o.to) > 0 || lacksZKFC || !o.runs(n) {
 			o.fail(ruleChangeEnds, "%s has the list %v, or it or its ZKFC does not run", n.name(), n.list)
 		}
 	}
@@ -512,5 +595,8 @@ func (o *changeOperator) checkResult() string {
 		}
 	}
 	o.count("change: finishes " + o.name)
+	if o.struck {
+		o.count(changePairCounter + o.pairName())
+	}
 	return done
 }

@@ -14,6 +14,7 @@ func (o *changeOperator) passTime() {
 	if o.early { // Nothing starts a NameNode but the guide.
 		return
 	}
+	o.strike()
 	if o.disturbances > 0 && o.random.IntN(4) == 0 {
 		o.disturbances--
 		for range 1 + o.random.IntN(4) {
@@ -47,12 +48,30 @@ func (o *changeOperator) write(lossy bool) {
 	if a == nil {
 		return
 	}
+	working := a.workingNodes()
+	o.random.Shuffle(len(working), func(i, j int) { working[i], working[j] = working[j], working[i] })
+	if !lossy {
+		working = nil
+	}
+	o.writeWithout(a, working[min(history.Majority(len(a.channels)), len(working)):])
+}
+
+// workingNodes returns the nodes that run, and have acknowledged the last batch.
+func (w *writer) workingNodes() (ids []int) {
+	for _, c := range w.channels {
+		if c.ackedLastBatch() && c.node.running() != nil {
+			ids = append(ids, c.node.id)
+		}
+	}
+	return ids
+}
+
+// writeWithout has a NameNode write a batch that does not reach the given nodes.
+func (o *changeOperator) writeWithout(a *writer, missing []int) {
 	s := plainStep(history.Write)
 	s.NameNode = a.nameNode.id
-	working := slices.DeleteFunc(slices.Clone(a.channels), func(c *channel) bool { return !c.ackedLastBatch() || c.node.running() == nil })
-	o.random.Shuffle(len(working), func(i, j int) { working[i], working[j] = working[j], working[i] })
-	for i := history.Majority(len(a.channels)); lossy && i < len(working); i++ {
-		s.Mishaps = append(s.Mishaps, history.Mishap{Node: working[i].node.id, Call: history.Journal, Fate: history.Lost})
+	for _, id := range missing {
+		s.Mishaps = append(s.Mishaps, history.Mishap{Node: id, Call: history.Journal, Fate: history.Lost})
 	}
 	if outcome := o.finish(s); outcome != done {
 		o.count("change: a NameNode aborts")
@@ -73,13 +92,12 @@ func (o *changeOperator) tearBatch(a *writer) {
 	o.finish(s)
 }
 
-// disturb restarts a daemon that runs, or has the ZKFCs fail over, or lets a standby roll and read the edits, or tears a batch. Once, it
-// may wipe a disk or end a host.
+// disturb restarts a daemon that runs, or has the ZKFCs fail over, or lets a standby roll and read the edits, or tears a batch.
 func (o *changeOperator) disturb() {
 	id, n := o.random.IntN(history.NameNodes), o.nodes[o.random.IntN(o.size)]
 	nameNode := o.nameNodes[id]
 	event := ""
-	switch kind := o.random.IntN(22); {
+	switch kind := o.random.IntN(20); {
 	case kind < 6 && o.runs(nameNode):
 		event = "a NameNode restarts"
 		o.controlNameNode(id, "restart")
@@ -94,15 +112,9 @@ func (o *changeOperator) disturb() {
 		event = "a standby rolls and reads"
 		o.finishOn(o.newestWriter().nameNode.id, history.Roll)
 		o.finishOn(id, history.Tail)
-	case kind < 20 && kind >= 18 && o.newestWriter() != nil:
+	case kind >= 18 && o.newestWriter() != nil:
 		event = "a batch is torn"
 		o.tearBatch(o.newestWriter())
-	case kind == 20 && o.canSpare(n):
-		event = "a disk is wiped"
-		o.wipeDisk(n)
-	case kind == 21 && o.canSpare(n) && !slices.Equal(o.to, []int{n.id}):
-		event = "a host dies for good"
-		o.loseHost(n)
 	default:
 		return
 	}
@@ -110,39 +122,63 @@ func (o *changeOperator) disturb() {
 	o.count("change: " + event)
 }
 
-// canSpare reports whether each list that a NameNode has, may get, or has had last, keeps a majority without the node.
-func (o *changeOperator) canSpare(n *node) bool {
-	lists := [][]int{o.siteFiles[operatorHost]}
-	for _, nameNode := range o.nameNodes {
-		lists = append(lists, nameNode.list, o.siteFiles[nameNode.host()])
+// listsInUse returns the lists that a NameNode has, may get, or has had last. Files that were changed too early do not count.
+func (o *changeOperator) listsInUse() [][]int {
+	lists := [][]int{o.lastWritersList(), o.writing}
+	for _, n := range o.nameNodes {
+		if !o.early && !o.isGone(n) {
+			lists = append(lists, n.list, o.siteFiles[n.host()], o.siteFiles[operatorHost])
+		}
 	}
-	return o.mayLose && n.running() != nil && !slices.ContainsFunc(append(lists, o.writing), func(list []int) bool {
+	return lists
+}
+
+// lastWritersList returns the list of the NameNode that has last had an edit acknowledged.
+func (o *changeOperator) lastWritersList() (list []int) {
+	for _, w := range slices.Backward(o.writers) {
+		if w.committed.Load() != nil {
+			for _, c := range w.channels {
+				list = append(list, c.node.id)
+			}
+			break
+		}
+	}
+	return list
+}
+
+// canSpare reports whether the node runs, and each list in use keeps a majority without it.
+func (o *changeOperator) canSpare(n *node) bool {
+	return n.running() != nil && !slices.ContainsFunc(o.listsInUse(), func(list []int) bool {
 		others := slices.DeleteFunc(slices.Clone(list), func(id int) bool { return id == n.id || o.nodes[id].contents().Withheld })
 		return len(list) > 0 && len(others) < history.Majority(len(list))
 	})
 }
 
 // wipeDisk gives a node an empty disk. If a NameNode names the node, the operator may try to pass it off as a new one.
-func (o *changeOperator) wipeDisk(n *node) {
-	o.mayLose, o.wiped = false, n
+func (o *changeOperator) wipeDisk(n *node) bool {
+	if !o.canSpare(n) {
+		return false
+	}
+	o.wiped = n
 	o.abortUnsafeTakeovers()
 	n.crash(history.Kill)
 	n.disk.wipe()
 	n.start()
 	a := o.newestWriter()
 	if a == nil || !slices.Contains(a.nameNode.list, n.id) || o.random.IntN(2) == 0 || o.joinWith(n, a.nameNode.list) != nil {
-		return
+		return true
 	}
 	defer o.setList(n.id, o.siteFiles[n.id])
-	o.siteFiles[n.id] = slices.DeleteFunc(slices.Clone(a.nameNode.list), func(id int) bool { return id == n.id })
+	o.siteFiles[n.id] = except(a.nameNode.list, []int{n.id})
 	if o.count("change: a wiped member asks for a vote"); o.runAllowVote(n, false) == nil {
 		o.fail(ruleChangeVote, "%s", history.Host(n.id))
 	}
+	return true
 }
 
 // loseHost ends a node for good, together with the NameNode and the ZKFC on its host.
 func (o *changeOperator) loseHost(n *node) {
-	o.mayLose, o.gone[n.id] = false, true
+	o.gone[n.id] = true
 	n.crash(history.Kill)
 	for id, nameNode := range o.nameNodes {
 		if o.isGone(nameNode) {

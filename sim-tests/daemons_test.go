@@ -39,6 +39,9 @@ type daemons struct {
 	stopped [history.NameNodes]bool // the NameNodes that were stopped on purpose
 	aborted *nameNode               // the NameNode that has last failed to become active
 
+	// attributes are added to what each NameNode reports in /jmx.
+	attributes [history.NameNodes]map[string]any
+
 	gone      [history.MaxNodes]bool // the JournalNodes' machines that do not even refuse a command's connection
 	firewall  firewall
 	defines   []hadoopconf.KV // the -D options of the command that is being run
@@ -194,6 +197,7 @@ func (o *outage) publish(n *nameNode) {
 	}
 	manager := "QJM to [" + strings.Join(listed, ", ") + "]"
 	bean["NameJournalStatus"] = manager
+	maps.Copy(bean, o.attributes[n.id])
 	if a := n.active(); a != nil {
 		bean["State"] = "active"
 		bean["NameJournalStatus"] = fmt.Sprintf("%s Writing segment beginning at txid %d.", manager, a.segment)

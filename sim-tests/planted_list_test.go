@@ -400,6 +400,9 @@ var plantedFaults = []plantedFault{
 		"internal/admin/change/guide.go", "if «(!FAULT || n.State == \"active\") && »n.List != nil &&"}},
 	{"a wiped member votes as a new node", byChange(1), []string{
 		"internal/admin/allowvote/newnode.go", "if «!FAULT && (»err != nil || !c.SameNodes(ctx, list, listed)«)» {"}},
+	{"the guide forgets that a silent node may have been in the last list", byChange(181), []string{
+		"internal/admin/change/checks.go", "if «FAULT || »g.hasActive() || !g.canElect(list) {",
+		"internal/admin/change/checks.go", "if «!FAULT && »g.ByFiles.EndangersEdits() {"}},
 	{"the guide starts a NameNode with files that were changed too early", byChange(53), []string{
 		"internal/admin/change/checks.go", "«if FAULT { return Advice{} }\n»\tlists := g.knownLists()"}},
 }

@@ -105,7 +105,7 @@ func (c *Cluster) WithoutNameNodes(ignored []NameNode) *Cluster {
 // RunningLists holds the values of dfs.namenode.shared.edits.dir and its variants with which a JournalNode was started, by key.
 type RunningLists map[string]string
 
-// QueryLists returns the lists of nodes with which node n runs.
+// QueryLists returns the lists of nodes with which node n runs. A Java JournalNode reads them only to download segments.
 func (c *Cluster) QueryLists(ctx context.Context, n Node) (RunningLists, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
@@ -118,6 +118,10 @@ func (c *Cluster) QueryLists(ctx context.Context, n Node) (RunningLists, error) 
 		err = errors.New(client.URL + "/conf is empty")
 	}
 	lists := RunningLists{}
+	// Hadoop 2 cannot download them, whatever the site files say. Its hdfs-default.xml lacks the second key.
+	if n.Kind == Java && (!strings.EqualFold(conf["dfs.journalnode.enable.sync"].Text, "true") || conf["dfs.edit.log.transfer.timeout"].Text == "") {
+		return lists, err
+	}
 	for key, value := range conf {
 		if strings.HasPrefix(key, sharedEditsKey) {
 			lists[key] = value.Text

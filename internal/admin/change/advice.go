@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin/remedy"
+	"gojn/internal/base/shell"
 	"gojn/jnserver/peers"
 )
 
@@ -145,6 +146,21 @@ func nameNodeNames(nameNodes []NameNode) string {
 		all = append(all, n.Name())
 	}
 	return english.WordSeries(all, "and")
+}
+
+// guard returns a step that fails with the message unless the command succeeds.
+func guard(command, message string) Step {
+	return Step{Command: "{ " + command + " || { echo " + shell.Quote(message) + " >&2; false; }; }"}
+}
+
+// connect returns a command that fails unless a port accepts a connection.
+func connect(host string, port any) string {
+	return "timeout 10 bash -c " + shell.Quote(fmt.Sprintf(": </dev/tcp/%s/%v", host, port))
+}
+
+// reach returns a step that fails unless its host can connect to the node.
+func reach(node peers.Peer) Step {
+	return guard(connect(node.Host, node.Port), fmt.Sprintf("first open the firewall of %s to this host", node))
 }
 
 // chain joins commands so that each runs only if the previous one has succeeded.

@@ -54,7 +54,7 @@ func New(from, to, lost, configured []peers.Peer) (Change, error) {
 	}
 	switch stillListed := c.Lost.where(c.To.has); {
 	case len(stillListed) > 0:
-		return c, fmt.Errorf("only a node that leaves can be declared lost, not %s: take it out of --to, or replace its host", names(stillListed))
+		return c, fmt.Errorf("only a node that leaves can be declared lost, not %s: replace it in --to with a new host", names(stillListed))
 	case len(c.All) == len(c.To) && c.From.equals(c.To):
 		return c, errors.New("both lists have the same nodes")
 	case len(c.From) == 1 && c.changesPort(c.From[0]):

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,8 +34,9 @@ func (g guide) checkNameNodes() Advice {
 			return because("NameNode %s is loading its namespace", n.Name())
 		case n.Unreachable:
 			return because("NameNode %s does not respond: %s", n.Name(), n.Error).
-				ask("Is its host lost for good? If so, take that host's JournalNode out of --to, and name it in --lost. If it has none, "+
-					"remove the NameNode from dfs.ha.namenodes.%s. Otherwise make the NameNode reachable from here.", n.Nameservice)
+				ask("Is its host lost for good? If so, name that host's JournalNode in --lost, and if it is in --to, replace it there "+
+					"with a new host. If it has none, remove the NameNode from dfs.ha.namenodes.%s. Otherwise make the NameNode reachable from here.",
+					n.Nameservice)
 		case n.List == nil:
 			return because("the state and the list of NameNode %s are not known: %s", n.Name(), n.Error).
 				ask("Is it busy? If so, run this command again. Otherwise run it as a user and on a host that may read %s/jmx and /conf.", n.URL)
@@ -50,11 +52,56 @@ func (g guide) checkNameNodes() Advice {
 	return Advice{}
 }
 
+// checkSilentNodes asks for the last active list if the nodes cannot show it, and edits depend on it.
+func (g guide) checkSilentNodes() Advice {
+	for _, list := range append(g.knownLists(), g.LastActive) {
+		if doubted := g.doubtedList(list); doubted != nil {
+			return g.askLastList(list, doubted)
+		}
+	}
+	return Advice{}
+}
+
+func (g guide) askLastList(list, guess List) Advice {
+	return because("a NameNode with the list %s may miss edits, because the last one that was active may have had %s",
+		g.uriOf(list), g.uriOf(guess)).
+		ask("Which list did the last active NameNode have? If the site files and all running NameNodes have that list, or one that differs "+
+			"from it by one node, follow 'journalnode status' until a NameNode is active. Otherwise start no NameNode; %s",
+			g.wayBackTo("that list, probably "+g.uriOf(guess)+","))
+}
+
+// doubtedList returns a list with which the last active NameNode may have committed edits that a majority of the given list lacks. It
+// returns nil if there is none, or if a NameNode is active. A silent node may have been in that list and have those edits. A new node need
+// not have been in it although it has the last epoch, because its directory may be a copy.
+func (g guide) doubtedList(list List) List {
+	if g.hasActive() || !g.canElect(list) {
+		return nil
+	}
+	voters := g.voters(list)
+	slices.SortFunc(voters, func(a, b peers.Peer) int { return cmp.Compare(g.Nodes[a].Last, g.Nodes[b].Last) })
+	end := g.Nodes[voters[quorum.Majority(len(list))-1]].Last
+	isUnknown := func(node peers.Peer) bool { return !g.voters(g.All).has(node) }
+	mayHaveMore := func(node peers.Peer) bool { return isUnknown(node) || g.Nodes[node].Last > end }
+	named := slices.Concat(append(g.knownLists(), g.From)...)
+	doubted := g.All.where(func(node peers.Peer) bool {
+		if g.LastActive.has(node) {
+			return g.From.has(node) || mayHaveMore(node)
+		}
+		return isUnknown(node) && named.has(node)
+	})
+	if len(doubted.where(mayHaveMore)) < quorum.Majority(len(doubted)) {
+		return nil
+	}
+	return doubted
+}
+
 // checkLists makes sure that the known lists form one link, and that a NameNode with either of them finds the last edits.
 func (g guide) checkLists() Advice {
 	lists := g.knownLists()
 	var reason string
 	switch far := slices.IndexFunc(lists, func(l List) bool { return l.distance(g.LastActive) > 1 || g.lacksEdits(l) }); {
+	case far >= 0 && !g.hasActive() && len(without(g.LastActive, slices.Concat(g.From, lists[far]))) > 0: // Those nodes may be copies.
+		return g.askLastList(lists[far], g.LastActive)
 	case far >= 0:
 		reason = fmt.Sprintf("a NameNode with the list %s may miss edits, because the last one that was active had %s",
 			g.uri(lists[far], g.ID), g.uri(g.LastActive, g.ID))
@@ -98,9 +145,60 @@ func (g guide) namespace() admin.Namespace {
 	return admin.Namespace{}
 }
 
-func (g guide) wayBack(list List) string {
+func (g guide) wayBack(list List) string { return g.wayBackTo(g.uri(list, g.ID)) }
+
+func (g guide) wayBackTo(list string) string {
 	return fmt.Sprintf("the way back is to set %s to %s on all hosts, to restart each NameNode that runs with another list, "+
-		"and to run this command again.", strings.Join(g.Keys, " and "), g.uri(list, g.ID))
+		"and to run this command again.", strings.Join(g.Keys, " and "), list)
+}
+
+// askWayBack names a list with which a NameNode can become active in place of the given one. That is the last active list, or else that
+// list with a former member or without a lost node. Each of their majorities has all edits, because they differ from it by one node at most.
+func (g guide) askWayBack(unusable List, reason string) Advice {
+	lists := []List{g.LastActive}
+	for _, node := range without(g.voters(g.From), g.LastActive) {
+		if !g.Nodes[node].HasOtherNamespace(g.namespace()) {
+			lists = append(lists, append(slices.Clone(g.LastActive), node))
+		}
+	}
+	for _, node := range g.LastActive.where(g.Lost.has) {
+		lists = append(lists, without(g.LastActive, List{node}))
+	}
+	if len(without(g.LastActive.where(g.isSilent), g.Lost)) > 0 && !g.canElect(g.LastActive) {
+		lists = nil // The node may only be down.
+	}
+	for _, list := range lists {
+		if !g.canElect(list) || list.equals(unusable) {
+			continue
+		}
+		if advice := g.checkImages(list, reason); advice.Reason != "" {
+			return advice
+		}
+		question := "Is a node only restarting? If so, run this command again. Otherwise"
+		if doubted := g.doubtedList(list); doubted != nil {
+			question = fmt.Sprintf("Did the last active NameNode list exactly %s? If not, edits may be only on %s, so bring such a node back. If so,",
+				names(g.LastActive), names(without(doubted, g.voters(doubted))))
+		}
+		return because("%s", reason).ask("%s %s", question, g.wayBack(list))
+	}
+	return g.deferToStatus(reason)
+}
+
+// checkImages returns empty advice if the running NameNodes can restart with a list. A list of only new nodes may lack the older segments.
+func (g guide) checkImages(list List, reason string) Advice {
+	for _, n := range g.NameNodes {
+		if !n.HasReported() || slices.ContainsFunc(g.voters(list), g.From.has) || g.Diagnosis.HasAllEditsAfter(n.CheckpointTxID) {
+			continue
+		}
+		reason += ". The remaining nodes lack edits after the fsimage of NameNode " + n.Name()
+		if !g.Diagnosis.HasAllEditsAfter(n.LastTxID) {
+			return g.deferToStatus(reason)
+		}
+		dfsadmin := remedy.DFSAdmin(n.Address)
+		return because("%s", reason).ask("Can that NameNode save its namespace? Do not restart it before. Run %s, and then this command again.",
+			shell.Cite(chain(dfsadmin+" -safemode enter", dfsadmin+" -saveNamespace")))
+	}
+	return Advice{}
 }
 
 // checkEdits defers to status if edits are in danger, in this journal or in one that shares its nodes.
@@ -108,9 +206,12 @@ func (g guide) checkEdits() Advice {
 	if g.Diagnosis.EndangersEdits() {
 		return g.deferToStatus(g.Diagnosis.Causes[0])
 	}
+	if g.ByFiles.EndangersEdits() {
+		return g.askWayBack(g.facts.Files, "with the list in the site files, "+g.ByFiles.Causes[0])
+	}
 	for _, d := range g.facts.Others {
 		if d.EndangersEdits() {
-			return deferTo("journalnode status", "journal "+d.Journal+" shares these nodes: "+d.Causes[0])
+			return g.deferTo("journalnode status", "journal "+d.Journal+" shares these nodes: "+d.Causes[0])
 		}
 	}
 	if unlisted := g.facts.Unlisted; len(unlisted) > 0 {
@@ -155,6 +256,9 @@ func (g guide) checkLostNameNodes() Advice {
 	if len(g.LostNameNodes) == 0 {
 		return Advice{}
 	}
+	if !g.hasActive() && !g.canElect(g.facts.Files) { // That procedure needs an active NameNode.
+		return g.checkElectable(g.facts.Files)
+	}
 	advice := because("NameNode %s is lost with its host", admin.Names(g.LostNameNodes))
 	switch standbysAndActive := len(g.NameNodes) - len(g.nameNodesIn(admin.NameNodeObserver)); {
 	case standbysAndActive < 2:
@@ -175,13 +279,27 @@ func (g guide) deferToStatus(reason string) Advice {
 	if !g.LastActive.equals(g.facts.Files) {
 		command += defines(g.keysFor(g.LastActive))
 	}
-	return deferTo(command, reason)
+	return g.deferTo(command, reason)
 }
 
-func deferTo(command, reason string) Advice {
-	return because("%s", reason).ask("Has a failover or a restart just happened? If so, run this command again. "+
-		"Otherwise first resolve this fault with %s. If a node's host is lost for good, take the node out of --to, and name it in --lost.",
-		shell.Cite(command))
+func (g guide) deferTo(command, reason string) Advice {
+	text := "Has a failover or a restart just happened? If so, run this command again. Otherwise first resolve this fault with " +
+		shell.Cite(command) + "."
+	for _, node := range without(slices.Concat(append(g.knownLists(), g.LastActive)...), g.Lost) {
+		if !g.Nodes[node].Reachable && !strings.Contains(text, g.ifLost(node)) {
+			text += " " + g.ifLost(node)
+		}
+	}
+	return because("%s", reason).ask("%s", text)
+}
+
+// ifLost says how to declare a node lost.
+func (g guide) ifLost(node peers.Peer) string {
+	text := fmt.Sprintf("If the host of %s is lost for good, name the node in --lost", node)
+	if g.To.has(node) {
+		text += ", and replace it in --to with a new host"
+	}
+	return text + "."
 }
 
 // expectedCauses are the findings that a change brings about, or that a later stage resolves.

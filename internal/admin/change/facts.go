@@ -2,6 +2,7 @@ package change
 
 import (
 	"slices"
+	"time"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
@@ -33,7 +34,7 @@ type Journal struct {
 	Keys []string
 	// Nodes has the state of each node of the change.
 	Nodes map[peers.Peer]admin.Node
-	// NodeLists has the list that a node runs with, if the node has revealed it. A node's configuration need not list the journal.
+	// NodeLists has the list that a node runs with, if the node has revealed it. It is empty if the node reads none.
 	NodeLists map[peers.Peer]List
 	// NameNodes omits LostNameNodes, which are on a lost host and do not respond.
 	NameNodes     []NameNode
@@ -42,6 +43,8 @@ type Journal struct {
 	// state of a change can look like lost edits.
 	LastActive List
 	Diagnosis  diagnose.Diagnosis
+	// ByFiles is what status finds with this host's site files. It is set only if no NameNode is active, and they have another list.
+	ByFiles diagnose.Diagnosis
 	// Upgrading is set while an HDFS upgrade is not finalized.
 	Upgrading bool
 	// Verified is set if the segments have been read. Corruption then describes a fault that was found, if any.
@@ -53,6 +56,17 @@ type Journal struct {
 type NameNode struct {
 	admin.NameNode
 	List List
+	// Waits is set for a standby or an observer in safe mode.
+	Waits SafeMode
+}
+
+// SafeMode describes why a NameNode is in safe mode. A field is zero if the NameNode has not reported it.
+type SafeMode struct {
+	// Text is the NameNode's own explanation, and Elapsed is how long it has waited since its startup.
+	Text    string
+	Elapsed time.Duration
+	// MissingBlocks is the number of blocks of which the active NameNode knows no replica.
+	MissingBlocks int64
 }
 
 func (j Journal) nameNodesThat(match func(NameNode) bool) []NameNode {
@@ -95,7 +109,7 @@ func (j Journal) voters(list List) List {
 func (j Journal) canElect(list List) bool { return len(j.voters(list)) >= quorum.Majority(len(list)) }
 
 // lastActiveList returns the list of the active NameNode. If there is none, it infers the list of the last one from the nodes that
-// this NameNode has written to. A silent node counts only if it has been a member all along.
+// this NameNode has written to. A silent node counts only if it has been a member all along; doubtedList covers the other cases.
 func (c Change) lastActiveList(j Journal, files List) List {
 	if list := j.active().List; list != nil {
 		return list

@@ -22,12 +22,24 @@ func (g guide) diagnosisOf(node peers.Peer) diagnose.Node {
 	return g.Diagnosis.NodesAt(node.String())[0]
 }
 
+// checkLeavingNode asks before a node that is merely down leaves first, because the shorter list can spare fewer nodes.
+func (g guide) checkLeavingNode() Advice {
+	for _, node := range without(g.current, slices.Concat(g.next, g.Lost)) {
+		if n := g.Nodes[node]; !n.Reachable && !g.changesPort(node) && len(without(g.To, g.current)) > 0 {
+			return because("%s is to leave, but is needed until a new node has taken its place, and it does not respond: %s", node, n.Error).
+				ask("Can you start that node? If so, do that, and run this command again. To go on without it, with a shorter list that can spare "+
+					"fewer nodes, add '--lost %s'.", node)
+		}
+	}
+	return Advice{}
+}
+
 // completeQuorum makes sure that the active NameNode can depend on each node that stays, which so has all acknowledged edits.
 func (g guide) completeQuorum() Advice {
 	for _, node := range g.staying() {
 		switch n := g.diagnosisOf(node); {
 		case !n.Dependable && g.Diagnosis.WaitsForRoll(n):
-			return g.roll(because("%s receives edits only after a roll", node))
+			return g.rollFor(n)
 		case !n.Dependable:
 			return g.deferToStatus(n.Address + " stays, but " + n.Problems[0])
 		case !n.Listed:
@@ -41,7 +53,18 @@ func (g guide) completeQuorum() Advice {
 	return Advice{}
 }
 
-// hasOtherList reports whether a node is known to need a restart for the current list. A Java JournalNode without a list needs none.
+// rollFor has the active NameNode begin a segment on a node. If the last roll has not even reached the node, it names the likely cause.
+func (g guide) rollFor(n diagnose.Node) Advice {
+	advice := because("%s receives edits only after a roll", n.Peer)
+	if h := n.Health; h != nil && h.LastCall == nil && h.Sync != nil && g.hasRolledWithin(n.Since(h.Sync.StartedAt)) {
+		advice = because("%s has had no call from the active NameNode, although that has begun a segment since the node started", n.Peer).
+			then(g.active().run(reach(n.Peer))).
+			ask("Does a roll not help? Then a firewall probably keeps the NameNodes from the node. Open its RPC and HTTP ports to them.")
+	}
+	return g.roll(advice)
+}
+
+// hasOtherList reports whether a node is known to need a restart for the current list. A Java JournalNode that reads none does not.
 func (g guide) hasOtherList(node peers.Peer) bool {
 	list, known := g.NodeLists[node]
 	return known && !list.equals(g.current) && (len(list) > 0 || g.Nodes[node].Kind != admin.Java)
@@ -90,7 +113,7 @@ func (g guide) checkStop(node peers.Peer) Advice {
 	}
 	for _, d := range g.facts.Others {
 		if verdict := restart.Check(d, g.isNode(node)); d.Count(g.isNode(node)) > 0 && !verdict.Safe {
-			return deferTo("journalnode status", "journal "+d.Journal+" cannot spare "+node.String()+": "+verdict.Reason)
+			return g.deferTo("journalnode status", "journal "+d.Journal+" cannot spare "+node.String()+": "+verdict.Reason)
 		}
 	}
 	return Advice{}
@@ -105,15 +128,17 @@ func (g guide) awaitSegments() Advice {
 		}
 		advice := because("%s lacks txids %s", node, admin.FormatRanges(n.Gaps))
 		switch {
+		case n.Kind == admin.Java && len(g.NodeLists[node]) > 0:
+			return advice.ask("Does its log show that it downloads them? If so, wait for that. Otherwise switch the node to gojn.")
 		case n.Health == nil || n.Health.Sync == nil:
-			return advice.ask("Is dfs.journalnode.enable.sync true on that node? If so, wait for its download. " +
-				"Otherwise set the key and restart the node; with Hadoop 2.x, switch it to gojn.")
+			return advice.ask("Can you switch the node to gojn, or with gojn or Hadoop 3 set dfs.journalnode.enable.sync and restart it? " +
+				"As it runs now, it never downloads segments.")
 		case g.hasOtherList(node) && !g.NodeLists[node].has(node):
 			return advice.ask("Can HDFS pause? The node downloads nothing until it has restarted with the list, which has no node to spare. " +
 				"If you restart it, the active NameNode may abort, but loses nothing. Then run this command again.")
 		case n.Health.Sync.LastError != "":
 			return advice.ask("Why does its download fail (%s)? Correct that, and run 'journalnode fsck --repair'.", n.Health.Sync.LastError)
-		case n.Health.Sync.WaitingSegments > 0 && !g.hasJustRolled(): // Only a later edit tells the node that they are committed.
+		case n.Health.Sync.WaitingSegments > 0 && !g.hasRolledWithin(rollPause): // Only a later edit tells the node that they are committed.
 			return g.roll(advice)
 		}
 		advice.Reason += ", and downloads them within dfs.journalnode.sync.interval"

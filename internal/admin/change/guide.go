@@ -23,16 +23,16 @@ type guide struct {
 type stage func(guide) Advice
 
 var (
-	checks = []stage{guide.checkNameNodes, guide.checkLists, guide.checkEdits, guide.checkNames, guide.checkOtherJournals,
-		guide.checkLostNameNodes, guide.checkFindings}
+	checks = []stage{guide.checkNameNodes, guide.checkSilentNodes, guide.checkLists, guide.checkEdits, guide.checkNames,
+		guide.checkOtherJournals, guide.checkLostNameNodes, guide.checkFindings}
 
 	// linkStages lead from the current list to the next.
 	linkStages = []stage{guide.writeFiles, guide.prepareNewNode, guide.startNameNodes, guide.activate, guide.checkNextList,
-		guide.restartNewNode, guide.awaitSafeMode, guide.restartStandbys, guide.handOver}
+		guide.restartNewNode, guide.awaitSafeMode, guide.restartStandbys, guide.startZKFCs, guide.handOver}
 
 	// gateStages apply while no other list than the current one is known.
-	gateStages = []stage{guide.startNameNodes, guide.activate, guide.awaitSafeMode, guide.completeQuorum, guide.restartNodes,
-		guide.awaitSegments, guide.stopFormerNodes, guide.prepareNewNode, guide.verifyBeforeNextList, guide.writeFiles}
+	gateStages = []stage{guide.startNameNodes, guide.activate, guide.checkLeavingNode, guide.awaitSafeMode, guide.completeQuorum,
+		guide.restartNodes, guide.awaitSegments, guide.stopFormerNodes, guide.prepareNewNode, guide.verifyBeforeNextList, guide.writeFiles}
 )
 
 // Advise returns the next step of a change. The facts must contain at least one journal.

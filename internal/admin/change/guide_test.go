@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
@@ -28,6 +29,15 @@ func nodes(text string) (list []peers.Peer) {
 	return list
 }
 
+const lacksBlocks = "Safe mode is ON. The reported blocks 5 needs additional 3 blocks to reach the threshold 0.9990 of total blocks 9."
+
+var safeModes = map[string]SafeMode{
+	"early":   {Text: lacksBlocks, Elapsed: time.Second, MissingBlocks: 4},
+	"slow":    {Text: lacksBlocks, Elapsed: 10 * time.Minute},
+	"missing": {Text: lacksBlocks, Elapsed: 10 * time.Minute, MissingBlocks: 4},
+	"manual":  {Text: "Safe mode is ON. It was turned on manually."},
+}
+
 // factsOf interprets a scenario whose nodes are those of the change. It has these options, of which from and to are required:
 //
 //	from=123 to=124 lost=3   the arguments
@@ -35,6 +45,7 @@ func nodes(text string) (list []peers.Peer) {
 //	nn2=1234 jn1=none        a daemon's list; by default that of the site files
 //	gone=nn2                 a NameNode on a lost host
 //	other=ns2 unlisted=ns3   a journal with another list, or without one
+//	safemode=missing         an entry of safeModes
 //	upgrading unverified corrupt
 //
 // An option that begins with a journal's name and a dot applies only to that journal.
@@ -86,13 +97,17 @@ func factsOf(t *testing.T, s admintest.Scenario) (Change, Facts) {
 		})
 		for _, n := range snapshot.NameNodes {
 			n.AutomaticFailover = n.ZKFC != ""
-			j.NameNodes = append(j.NameNodes, NameNode{NameNode: n})
+			n.ZKFCAddress = n.Host() + ":8019"
+			j.NameNodes = append(j.NameNodes, NameNode{NameNode: n, Waits: safeModes[options["safemode"]]})
 			if n.HasReported() {
 				j.NameNodes[len(j.NameNodes)-1].List = nodes(listOf(n.ID))
 			}
 		}
 		j.LastActive = c.lastActiveList(j, facts.Files)
 		j.Diagnosis = diagnoseOn(snapshot, j.LastActive)
+		if !j.hasActive() {
+			j.ByFiles = diagnoseOn(snapshot, facts.Files)
+		}
 		facts.Journals = append(facts.Journals, j)
 	}
 	return c, facts

@@ -28,8 +28,8 @@ func (g guide) prepareNewNode() Advice {
 			then(onNodes(added, g.setList(g.facts.Files))...).then(onNodes(added, start)...)
 	case !n.Reachable:
 		return because("the new node %s does not respond: %s", node, n.Error).
-			ask("Is its host up, does its name resolve, and does the firewall admit this host? Correct that, and run this command again. " +
-				"If the host is lost for good, take the node out of --to, and name it in --lost.")
+			ask("Is its host up, does its name resolve, and does the firewall admit this host? Correct that, and run this command again. %s",
+				g.ifLost(node))
 	case g.isSilent(node):
 		return because("the new node %s cannot be examined: %s", node, n.Error).
 			ask("What does 'journalnode check' report on its host? Correct that, and run this command again.")

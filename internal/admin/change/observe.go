@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -169,12 +170,18 @@ func (o *observer) examine(ctx context.Context, j peers.Journal) (Journal, error
 	facts.NameNodes = make([]NameNode, len(remaining))
 	var wg sync.WaitGroup
 	for i, n := range remaining {
-		wg.Go(func() { facts.NameNodes[i] = o.examineNameNode(ctx, n) })
+		wg.Go(func() { facts.NameNodes[i] = o.examineNameNode(ctx, n, remaining) })
 	}
 	facts.Upgrading = o.isUpgrading(ctx, remaining)
 	wg.Wait()
 	facts.LastActive = o.lastActiveList(facts, o.files)
-	facts.Diagnosis, err = status.Diagnose(ctx, o.cluster.WithNodes(j, facts.LastActive).WithoutNameNodes(facts.LostNameNodes), j)
+	diagnoseBy := func(list List) (diagnose.Diagnosis, error) {
+		return status.Diagnose(ctx, o.cluster.WithNodes(j, list).WithoutNameNodes(facts.LostNameNodes), j)
+	}
+	facts.Diagnosis, err = diagnoseBy(facts.LastActive)
+	if err == nil && !facts.hasActive() && !facts.LastActive.equals(o.files) {
+		facts.ByFiles, err = diagnoseBy(o.files)
+	}
 	return facts, err
 }
 
@@ -185,7 +192,7 @@ func (o *observer) isLost(ctx context.Context, n admin.NameNode) bool {
 	})
 }
 
-func (o *observer) examineNameNode(ctx context.Context, n admin.NameNode) NameNode {
+func (o *observer) examineNameNode(ctx context.Context, n admin.NameNode, all []admin.NameNode) NameNode {
 	if !n.HasReported() {
 		return NameNode{NameNode: n}
 	}
@@ -193,7 +200,24 @@ func (o *observer) examineNameNode(ctx context.Context, n admin.NameNode) NameNo
 	if err != nil {
 		n.Error = err.Error()
 	}
-	return NameNode{NameNode: n, List: list}
+	return NameNode{NameNode: n, List: list, Waits: o.examineSafeMode(ctx, n, all)}
+}
+
+// examineSafeMode ignores errors, because its result only explains a wait.
+func (o *observer) examineSafeMode(ctx context.Context, n admin.NameNode, all []admin.NameNode) (s SafeMode) {
+	if !n.SafeMode || n.State == admin.NameNodeActive {
+		return s
+	}
+	ctx, cancel := context.WithTimeout(ctx, o.cluster.Timeout())
+	defer cancel()
+	var millis int64
+	_ = o.cluster.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "Safemode", &s.Text)
+	_ = o.cluster.NameNodeAttribute(ctx, n.URL, "StartupProgress", "SafeModeElapsedTime", &millis)
+	for _, active := range admin.InState(all, admin.NameNodeActive) {
+		_ = o.cluster.NameNodeAttribute(ctx, active.URL, "FSNamesystem", "MissingBlocks", &s.MissingBlocks)
+	}
+	s.Elapsed = time.Duration(millis) * time.Millisecond
+	return s
 }
 
 // isUpgrading reports whether an ordinary or a rolling upgrade is known to be unfinalized.

@@ -20,6 +20,11 @@ func (g guide) writeFiles() Advice {
 	}
 	advice := because("the next list is %s. Pause Puppet, or any tool that restarts a daemon when its file changes. Restart nothing, "+
 		"and change the file of this host last, because this command then assumes that all have changed", names(g.next))
+	for _, other := range g.all() {
+		for _, node := range without(other.voters(g.next), g.current) {
+			advice = advice.then(onNameNodes(other.NameNodes, reach(node))...)
+		}
+	}
 	advice = advice.then(g.compareFiles(g.facts.Files, g.next)...)
 	nodes := g.next.where(func(node peers.Peer) bool { return !g.Lost.has(node) && (g.To.has(node) || g.Nodes[node].Reachable) })
 	advice = advice.then(onNodes(nodes, g.setList(g.next))...)
@@ -45,8 +50,7 @@ func (g guide) compareFile(lists ...List) Step {
 	}
 	// Some distributions' hdfs ignores HADOOP_CONF_DIR.
 	read := `hdfs ${HADOOP_CONF_DIR:+--config "$HADOOP_CONF_DIR"} getconf -confKey ` + shell.Quote(g.Keys[0])
-	message := shell.Quote(fmt.Sprintf("first set %s to %s on this host", g.Keys[0], g.uriOf(lists[0])))
-	return Step{Command: fmt.Sprintf("{ %s | grep -xF%s || { echo %s >&2; false; }; }", read, patterns, message)}
+	return guard(read+" | grep -xF"+patterns, fmt.Sprintf("first set %s to %s on this host", g.Keys[0], g.uriOf(lists[0])))
 }
 
 // ifFilesMatch returns the steps that run a command on a NameNode's host, provided that no NameNode would restart with another list than
