@@ -155,6 +155,10 @@ func (o *outage) mustChooseNameNode(s status.Status) bool {
 
 // mayHaveLostEdits reports whether some transaction has no intact copy, or the nodes cannot rule that out.
 func (o *outage) mayHaveLostEdits() bool {
+	hasVote := func(n *node) bool { return n.retainsState() && n.contents().Info.NamespaceID == o.version.NamespaceID }
+	if o.replacedHost && len(slices.DeleteFunc(slices.Clone(o.nodes[:o.size]), hasVote)) >= history.Majority(o.size) {
+		return true
+	}
 	return o.disaster != nil || o.firstLost() > 0 || o.hasSegmentGap() || !o.undamaged() ||
 		!slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
 }
@@ -344,6 +348,8 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		// the other nodes. That is not a failure.
 		if refusal := refusals(report); refusal != "" && n.disk.faults().full {
 			n.disk.fix() // A node does not measure space for a journal that it cannot open, and TMPDIR is on the same disk.
+		} else if o.disaster != nil && strings.Contains(refusal, "has diverged") {
+			return errLossReported // Only a repair can compare the edits of a node that cannot open its journal.
 		} else if refusal != "" && len(report.Plan) == 0 {
 			return errors.New(refusal)
 		}

@@ -58,6 +58,11 @@ func (o *outage) answerQuestion(s status.Status) error {
 		if s.Has(diagnose.Purged, diagnose.Hole) && o.asked[section] > 2+o.size { // The NameNode still cannot become active.
 			return errLossReported
 		}
+		if _, outranked, found := strings.Cut(question, "If it aborts in its recovery"); found && o.aborted != nil {
+			o.stopZKFCsAndNameNodes()
+			o.aborted = nil
+			return o.withNodesStopped(outranked, "journalnode fsck --repair")
+		}
 		if !strings.Contains(question, "allowed to vote") {
 			o.activateLastActive()
 			return nil
@@ -94,6 +99,7 @@ func (o *outage) answerLostHost(question string) {
 	if n := o.staysDown; !o.openFirewall() && n != nil && slices.Contains(hostsIn(question), n.id) {
 		o.trace(" the operator replaces the machine of %s", history.Host(n.id))
 		o.staysDown, o.gone[n.id] = nil, false
+		o.replacedHost = true
 		n.loseDisk()
 		n.start()
 	}

@@ -146,8 +146,9 @@ func (o *outage) inflict(p pair) {
 		o.count("outage: " + h.name)
 		o.withWorkingDisks(func() { h.do(o, n) })
 	}
-	showsRevert := func(n *node) bool {
-		return !o.reverted[n] && n.retainsState() && n.formatted() && n.lastTxID() >= o.disaster.acknowledged
+	showsRevert := func(n *node) bool { // A power cut can lose the committed txid, which is not synced.
+		isIntact := !o.reverted[n] && n.retainsState() && n.formatted()
+		return isIntact && int64(n.contents().Committed) >= o.disaster.acknowledged-1
 	}
 	o.restored = len(o.reverted) > 0 && (p.losesHost || !slices.ContainsFunc(nodes, showsRevert))
 	if p.losesHost {

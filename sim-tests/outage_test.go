@@ -67,8 +67,10 @@ type outage struct {
 	*repairOperator
 	daemons
 	hearsay
-	// staysDown is a node that never starts again. The operator replaces its machine only if HDFS cannot work without it. It may be nil.
-	staysDown *node
+	// staysDown is a node that never starts again. It may be nil. The operator replaces its machine only if status asks about it,
+	// and replacedHost is then set.
+	staysDown    *node
+	replacedHost bool
 	// asked counts the questions of status by their section of the manual.
 	asked map[remedy.Section]int
 	// version is the NameNodes' VERSION file before a pair of incidents.

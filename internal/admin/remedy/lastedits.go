@@ -38,8 +38,19 @@ func (a adviser) askWhichWasActiveLast() Advice {
 		return ask(RefusedStart, "Most nodes may have lost edits. Was the refused NameNode the one that was active last? "+
 			"No other may become active.")
 	}
-	return ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the "+
+	advice := ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the "+
 		"last edits. Which NameNode was active last?")
+	if nodes := a.Select(a.isOutranked); len(nodes) > 0 {
+		advice.Question.Text += " If it aborts in its recovery, repair " + diagnose.Names(nodes) + ", which has no last-writer-epoch."
+	}
+	return advice
+}
+
+// isOutranked reports whether a recovery may prefer a shorter copy to the node's in-progress segment. That is not certain, because
+// a poll does not show whether the node has accepted an earlier recovery.
+func (a adviser) isOutranked(n diagnose.Node) bool {
+	hasShorterCopy := func(other diagnose.Node) bool { return other.Writer > 0 && other.Segment == n.Segment && other.Last < n.Last }
+	return n.Votes && n.Writer == 0 && n.Segment > 0 && a.Count(hasShorterCopy) > 0
 }
 
 // forRefusedGap asks about a NameNode that is ahead of the journal, as soon as enough nodes could accept that NameNode.

@@ -36,6 +36,11 @@ func (a adviser) onNodes(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 // constructor of steps that stop a JournalNode. It omits the nodes that a working writer needs. If that leaves none, it
 // advises repairing that writer's other nodes first or, failing that, asks for downtime.
 func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
+	for _, n := range nodes {
+		if kind := n.WorstFault().Kind; kind == fault.DiskFails || kind == fault.DiskFull { // The remedy must write to that disk.
+			return a.forNode(n)
+		}
+	}
 	if a.OthersError != nil {
 		return ask(StopNode, "The repair must stop %s, but %v. Would every nameservice keep its quorum?", diagnose.Names(nodes), a.OthersError)
 	}
