@@ -338,7 +338,13 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 			time.Sleep(time.Second)
 		}
 	case is("journalnode join"):
-		if err := o.runJoin(n); !errors.Is(err, syscall.ENOSPC) {
+		err := o.runJoin(n)
+		if err != nil && strings.Contains(err.Error(), "the current directory is not empty") && len(n.disk.segments()) == 0 {
+			n.loseDisk() // The manual says to move the directory away.
+			n.start()
+			return nil
+		}
+		if !errors.Is(err, syscall.ENOSPC) {
 			return err
 		}
 		n.disk.fix() // Only join reports this full disk, since a node does not measure space for a journal it lacks.
