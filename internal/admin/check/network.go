@@ -122,7 +122,8 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 	if len(journals) == 0 {
 		advice := "set the key to the same value as on the NameNodes"
 		if uri := admin.OwnQuorum(c.conf); uri != "" {
-			advice = "start the node with -D and the value " + uri + " (a NameNode without HA does not start with that key in its site files)"
+			advice = "start the node with -D and the value " + uri +
+				" (a NameNode without HA does not start with that key in its site files)"
 		}
 		s.addf(Warning, "dfs.namenode.shared.edits.dir lists no JournalNodes: %s, or this node cannot repair or sync segments", advice)
 	}

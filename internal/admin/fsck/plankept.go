@@ -92,7 +92,7 @@ func (p *plan) proposeLastTxID(ctx context.Context, kept nodeSource, from storag
 	}
 	for open := false; !open && result.last < kept.Last; {
 		s := inProgress(result.last + 1) // A node does not list the in-progress segment that a later writer has passed.
-		if i := slices.IndexFunc(segments, func(s storage.Segment) bool { return s.First > result.last }); i >= 0 && segments[i].First == s.First {
+		if i := slices.IndexFunc(segments, func(other storage.Segment) bool { return other.First == s.First }); i >= 0 {
 			s = segments[i]
 		}
 		last := s.Last
