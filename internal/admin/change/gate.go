@@ -2,6 +2,7 @@ package change
 
 import (
 	"slices"
+	"time"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
@@ -56,8 +57,14 @@ func (g guide) completeQuorum() Advice {
 // rollFor has the active NameNode begin a segment on a node. If the last roll has not even reached the node, it names the likely cause.
 func (g guide) rollFor(n diagnose.Node) Advice {
 	advice := because("%s receives edits only after a roll", n.Peer)
-	if h := n.Health; h != nil && h.LastCall == nil && h.Sync != nil && g.hasRolledWithin(n.Since(h.Sync.StartedAt)) {
-		advice = because("%s has had no call from the active NameNode, although that has begun a segment since the node started", n.Peer).
+	var silence time.Duration
+	if h := n.Health; h != nil && h.LastCall != nil {
+		silence = n.Since(h.LastCall.At)
+	} else if h != nil && h.Sync != nil {
+		silence = n.Since(h.Sync.StartedAt)
+	}
+	if silence > 0 && g.hasRolledWithin(silence) {
+		advice = because("%s has had no call from the active NameNode since the last roll, although it was running", n.Peer).
 			then(g.active().run(reach(n.Peer))).
 			ask("Does a roll not help? Then a firewall probably keeps the NameNodes from the node. Open its RPC and HTTP ports to them.")
 	}
