@@ -225,7 +225,8 @@ func (o *outage) checkAgreement() {
 		}
 		for _, f := range h.Faults {
 			_, inStatus := seen.Faults.Find(f.Kind)
-			if !inStatus && f.Kind != fault.PromisedMore || !strings.Contains(string(metrics), fmt.Sprintf("kind=%q} 1", f.Kind)) {
+			mayBeOutdated := f.Kind == fault.PromisedMore || f.Kind == fault.OtherCluster // status decides these from newer responses.
+			if !inStatus && !mayBeOutdated || !strings.Contains(string(metrics), fmt.Sprintf("kind=%q} 1", f.Kind)) {
 				o.fail(ruleAgree, "%s has the fault %s, which status (%v) or the metrics lack", history.Host(id), f.Kind, seen.Faults)
 			}
 			o.count("outage: the reports agree on " + string(f.Kind))

@@ -377,7 +377,7 @@ var plantedFaults = []plantedFault{
 		srcHelp, "«if FAULT { return `run 'journalnode allow-vote --reason TEXT ns'` }\n»\t\treturn \"do as 'journalnode status' says: ",
 		"internal/admin/remedy/lastedits.go", "a.mayRestoreMajority(); «FAULT && !a.seesZKFC() || »!endangered",
 		"internal/admin/diagnose/preconditions.go", "case «!FAULT && »!confirmed:"}},
-	{"status waits for a host that never returns", byOutage(39), []string{
+	{"status waits for a host that never returns", byOutage(3), []string{
 		"internal/admin/diagnose/nodes.go", "return «!FAULT && »!lacksMajority(d) &&"}},
 	{"a dead host hides the faults of the other nodes", byOutage(21), []string{
 		"internal/admin/remedy/nodes.go", "«if FAULT && slices.ContainsFunc(faulty, isUnreachable) { return a.startNodes().or(a.checkSilentHosts()) }\n»\tfor _, n := range slices.DeleteFunc("}},
@@ -385,7 +385,7 @@ var plantedFaults = []plantedFault{
 		"internal/admin/remedy/namenodes.go", "a.Select(isUnreachable); «!FAULT && »len(unreachable) > 0"}},
 	{"a wiped node advises starting a NameNode", byOutage(46), []string{
 		srcHelp, "«if FAULT { return `roll the edits, or start a NameNode` }\n»\t\treturn fault.Roll + \" if a NameNode is active"}},
-	{"fsck advises starting a NameNode", byOutage(45), []string{
+	{"fsck advises starting a NameNode", byOutage(142), []string{
 		"internal/admin/fsck/plan.go", "«if FAULT { p.next = []string{`start a NameNode`} }\n»\t\t\tif err := m.SetPromise(decision.Fence)"}},
 	{"an old gap hides that most nodes may have lost edits", byOutage(10), []string{
 		"internal/admin/diagnose/lastedits.go", "if «FAULT && len(d.holes()) > 0 || »hasTakenOver ||"}},
