@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"gojn/internal/testing/errtest"
-	"gojn/jnserver/peers"
 	"gojn/jnserver/health"
+	"gojn/jnserver/peers"
 	"gojn/storage"
 )
 

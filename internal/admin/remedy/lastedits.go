@@ -49,7 +49,9 @@ func (a adviser) askWhichWasActiveLast() Advice {
 // isOutranked reports whether a recovery may prefer a shorter copy to the node's in-progress segment. That is not certain, because
 // a poll does not show whether the node has accepted an earlier recovery.
 func (a adviser) isOutranked(n diagnose.Node) bool {
-	hasShorterCopy := func(other diagnose.Node) bool { return other.Writer > 0 && other.Segment == n.Segment && other.Last < n.Last }
+	hasShorterCopy := func(other diagnose.Node) bool {
+		return other.Writer > 0 && other.Segment == n.Segment && other.Last < n.Last
+	}
 	return n.Votes && n.Writer == 0 && n.Segment > 0 && a.Count(hasShorterCopy) > 0
 }
 

@@ -91,7 +91,9 @@ func TestKey_Security(t *testing.T) {
 					s.NameNodes = []hadoopconf.NameNode{{Principal: "nn/_HOST@X", Host: "h1"}, {Principal: "nn/_HOST@X", Host: "h2"}, {Principal: "nn/_HOST@X", Host: "h3"}}
 				}},
 			{append(slices.Clone(ha), keyNameNode+".ns1", "n1/_HOST@X", keyNameNode+".ns1.b", "n2/h@X", keyRPCAddress, "h4:1", "dfs.internal.nameservices", "ns2"),
-				func(s *security) { s.NameNodes = []hadoopconf.NameNode{{Principal: "n1/_HOST@X", Host: "h1"}, {Principal: "n2/h@X", Host: "h2"}} }},
+				func(s *security) {
+					s.NameNodes = []hadoopconf.NameNode{{Principal: "n1/_HOST@X", Host: "h1"}, {Principal: "n2/h@X", Host: "h2"}}
+				}},
 			{[]string{"dfs.nameservices", "ns1", keyNameNode, "nn/_HOST@X", keyRPCAddress, "h4:1"},
 				func(s *security) { s.NameNodes = []hadoopconf.NameNode{{Principal: "nn/_HOST@X", Host: "h4"}} }},
 			{[]string{"dfs.nameservices", "ns1", keyNameNode, "nn/_HOST@X"}, func(s *security) { s.NameNodes = []hadoopconf.NameNode{{Principal: "nn/_HOST@X", Host: ""}} }},
