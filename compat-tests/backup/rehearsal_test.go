@@ -50,7 +50,7 @@ func TestRestore_Rehearsal(t *testing.T) {
 			}
 		}
 		o.RunScript(o.Writer, "truncate -s 50 $(ls restored/current/edits_* | tail -n 1)")
-		if output := o.Paste(o.Writer.RPC, rehearse); operator.Succeeded(output) || !strings.Contains(output, "FAILED") {
+		if output := o.Paste(o.Writer.RPC, rehearse); operator.Succeeded(output) || !strings.Contains(output, "is not what was written") {
 			t.Error("the rehearsal of a truncated segment has not failed")
 		}
 		if string(must(os.ReadFile(promise))(t)) != epoch || o.RunScript(o.Writer, "find . -name 'gojn-rehearsal*'") != "" {

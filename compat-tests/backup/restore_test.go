@@ -17,12 +17,14 @@ import (
 	"gojn/internal/admin/restore"
 )
 
+// The standby of a test cluster serves stale reads, so a client must ask the active NameNode first.
+var askInOrder = hadoop.Properties{"dfs.client.failover.random.order": "false"}
+
 var mixedJournals = []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours}
 
 // restoringOperator starts a mixed quorum. On a production site systemd runs the daemons, and otherwise Hadoop's scripts do.
 func restoringOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator.Operator {
-	o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals,
-		NameNodes: hadoop.Properties{"dfs.client.failover.random.order": "false"}}) // The standby would serve stale reads.
+	o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, NameNodes: askInOrder})
 	o.UsesScripts = !operator.IsProduction(site)
 	o.Begin(nil)
 	o.ResumeControllers()
@@ -110,6 +112,9 @@ func TestRestore_WrongManager(t *testing.T) {
 		for i, step := range steps { // The machines share a file system and a host name, so each needs its own copy of the script.
 			script := strings.TrimSuffix(strings.TrimPrefix(step.Commands[0], "bash "), " "+step.Name)
 			steps[i].Commands = []string{fmt.Sprintf(`mkdir -p "../on-$MACHINE" && cd "../on-$MACHINE" && cp %s copy && bash copy %s`, script, step.Name)}
+			for _, machine := range o.MachinesOfStep(step, steps) {
+				check(t, o.GiveToDaemons(filepath.Join(o.Dir, "on-"+machine)))
+			}
 		}
 
 		o.FollowRestore(steps[:1])
@@ -208,7 +213,7 @@ func TestRestore_AllDisksLost(t *testing.T) {
 func TestRestore_SecureObserver(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "kerberos"})
-		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, Observer: true})
+		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, Observer: true, NameNodes: askInOrder})
 		o.UsesScripts = true
 		o.Begin(nil)
 		o.Observer.Kill()

@@ -55,7 +55,7 @@ func TestTargetInOwnNamespace(t *testing.T) {
 		"by address": func(w *fixture) {
 			all, err := configuredNameNodes(t.Context(), w.Admin, w.Admin.Journals[0])
 			nodetest.Must(t, err)
-			w.Target.nameNodes = []string{all[0].rpcAddress}
+			w.nameNodes = []string{all[0].rpcAddress}
 		},
 		"by block pool": func(w *fixture) { w.blockPool = func() string { return "BP-1" } },
 	} {
@@ -65,7 +65,7 @@ func TestTargetInOwnNamespace(t *testing.T) {
 		if left, _ := w.store.List(w.root); len(left) > 0 {
 			t.Errorf("%s: %v is left", name, left)
 		}
-		w.Target.nameNodes, w.blockPool = nil, func() string { return "BP-2" }
+		w.nameNodes, w.blockPool = nil, func() string { return "BP-2" }
 		w.wantSave("ok")
 		inside(w)
 		if w.setCluster(0, ".1. .2.").wantSave("the backup is not safe"); w.saved.Last != 6 || !w.saved.Unsafe {
