@@ -67,7 +67,8 @@ func TestKilledUnderWrites(t *testing.T) {
 		t.Errorf("the %d bytes of the segment do not begin with the %d bytes that were acknowledged", len(body), len(want))
 	}
 	scan, err := editlog.ScanSegment(strings.NewReader(body), int64(len(body)))
-	if err != nil || uint64(scan.End) != state.GetEndTxId() || scan.Tail != editlog.TailClean {
+	// The kill can interrupt a write between two pages, and a recovery leaves that part of an operation behind the last txid.
+	if err != nil || uint64(scan.End) != state.GetEndTxId() || scan.Tail == editlog.TailDamaged || scan.Garbled {
 		t.Errorf("%+v, %v", scan, err)
 	}
 	// The node accepts new edits after the recovery.
