@@ -13,6 +13,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/shell"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage"
 )
 
@@ -83,6 +84,7 @@ func (s script) variables(steps []Step) [][2]any {
 		{"confirmation", s.confirmation},
 		{"systemd", strings.Trim(fmt.Sprint(s.systemd), "[]")},
 		{"has_daemon_option", compat.DaemonOption.In(s.release)},
+		{"default_edits_dir", hadoopconf.DefaultEditsDir()},
 		{"leave_safe_mode", leaveSafeMode},
 		{"description", string(description)},
 	}

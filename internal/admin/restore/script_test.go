@@ -70,7 +70,7 @@ func TestScript_AsRoot(t *testing.T) {
 		"use_list 'owned, ./owned/,qjournal://a/b'; echo ${dirs[*]}":                               "owned",
 		"use_list owned; install_restored && find owned -user root && echo owned/*/VERSION":        "owned/current/VERSION owned/old/VERSION",
 		"use_list restored; install_restored && stat -c %U restored/current/VERSION":               "daemon",
-		"unset HADOOP_USER_NAME; use_list /tmp/hadoop-root/x || echo failed":                       ".*user.name.*\nfailed",
+		"unset HADOOP_USER_NAME; use_list /data/hadoop-root/x || echo failed":                      ".*user.name.*\nfailed",
 		"use_list new; install_restored":                                                           "mkdir: .*Permission denied",
 		"use_list owned; exec 3>owned/in_use.lock; require_stopped && echo stale":                  "stale",
 		"use_list owned; exec 3< <(flock owned/in_use.lock yes 2>&-); read -u 3; install_restored": "a running daemon .*",
@@ -86,7 +86,7 @@ func TestScript_AsRoot(t *testing.T) {
 // rehearsingSite returns a site on which the rehearsal runs the given commands in place of a NameNode.
 func rehearsingSite(t *testing.T, nameNode string) *scriptedSite {
 	if err := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run(); err != nil {
-		t.Skip("cannot create namespaces: ", err)
+		nodetest.Missing(t, "cannot create namespaces: "+err.Error())
 	}
 	s := newScriptedSite(t, JournalReplaced)
 	s.put("a/hdfs", "#!/bin/bash\nROOT=${0%/*}/..; . \"$2/hadoop-env.sh\"\n{\n"+nameNode+"\n} >\"$ROOT/ran\"\necho 'no image: /a $(touch ran)'; false")

@@ -125,7 +125,7 @@ on_journalnode() {
   local edits
   if command -v hdfs >/dev/null; then
     edits=$(conf "dfs.journalnode.edits.dir.$nameservice" dfs.journalnode.edits.dir) || return
-    edits=${edits:-/tmp/hadoop/dfs/journalnode} # Hadoop 2.7 has its default only in the code.
+    edits=${edits:-$default_edits_dir} # Hadoop 2.7 has its default only in the code.
   else
     edits=$(gojn_edits_dir) || return
   fi
