@@ -352,8 +352,9 @@ func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 		report, err := o.runRepair(n, fsck.Repair{ZKFCsStopped: strings.Contains(step.Note, diagnose.ConfirmZKFCs) && o.canConfirm()})
 		// If several nodes are broken, every repair but the last does what it can and then reports that it cannot query
 		// the other nodes. That is not a failure.
-		if refusal := refusals(report); refusal != "" && n.disk.faults().full {
+		if refusal := refusals(report); err != nil && strings.Contains(err.Error(), "TMPDIR") {
 			n.disk.fix() // A node does not measure space for a journal that it cannot open, and TMPDIR is on the same disk.
+			return nil
 		} else if o.disaster != nil && strings.Contains(refusal, "has diverged") {
 			return errLossReported // Only a repair can compare the edits of a node that cannot open its journal.
 		} else if refusal != "" && len(report.Plan) == 0 {

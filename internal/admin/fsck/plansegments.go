@@ -166,6 +166,9 @@ func (p *plan) fetch(ctx context.Context, m *offline.Dir, r storage.Range, local
 	defer own.close()
 	others, errs := openCopies(ctx, p.available[r])
 	defer others.close()
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	all := slices.Concat(own, others)
 	c := all.compare(r.First)
 	if c.conflict != nil && p.AcceptLoss {

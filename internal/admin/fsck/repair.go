@@ -47,6 +47,9 @@ type Repair struct {
 // can be run again.
 func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error) {
 	o.FS = cmp.Or(o.FS, localFS(o.Cluster))
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	ctx = context.WithValue(ctx, abortKey{}, abort)
 	defer func() {
 		if errors.Is(err, fs.ErrPermission) {
 			err = fmt.Errorf("%w; %s", err, owner.Remedy(o.FS, root))

@@ -1,12 +1,15 @@
 package fsck
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -251,5 +254,23 @@ func TestUnrepairedFindingKeepsItsReason(t *testing.T) {
 	got := new(plan).finish(Report{Findings: []Finding{found}}).Findings[0]
 	if got.Reason != "bad checksum; no reachable node or --from path has an intact copy" {
 		t.Errorf("%+v", got)
+	}
+}
+
+// fullDiskBackup is a backup whose segments do not fit into the temporary directory.
+type fullDiskBackup struct{ Source }
+
+func (fullDiskBackup) Unpack(context.Context, storage.Segment, io.Writer) error {
+	return syscall.ENOSPC
+}
+
+// TestRepair_NoRoomForCopies: a repair that cannot store another copy of a segment stops. It does not conclude that no such copy exists.
+func TestRepair_NoRoomForCopies(t *testing.T) {
+	root := newJournal(t, map[string]string{segmentB: segment(6, 3)})
+	o := newRepair(t, newJournal(t, nil))
+	o.From[0] = NewBackupSource("the backup", fullDiskBackup{o.From[0]})
+	o.AcceptLoss = true
+	if r, err := o.Directory(t.Context(), root); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "TMPDIR") {
+		t.Errorf("%v, %+v", err, r)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/owner"
@@ -107,7 +108,7 @@ func (n nodeSource) Segments() (segments []storage.Segment) {
 }
 
 func (n nodeSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
-	return writeTempFile(n.view.cluster.FS, func(w io.Writer) error {
+	return writeTempFile(ctx, n.view.cluster.FS, func(w io.Writer) error {
 		page := peers.SegmentRequest{JournalID: n.view.journal.ID, First: s.First, StorageInfo: new(n.Info()),
 			Want: peers.EvenDamaged}.Path()
 		_, err := n.view.cluster.Fetcher().Fetch(ctx, n.URL+page, w)
@@ -133,22 +134,34 @@ func NewBackupSource(name string, saved Backup) Source { return backupSource{sav
 func (b backupSource) String() string { return b.name }
 
 func (b backupSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
-	return writeTempFile(vfs.OS(), func(w io.Writer) error { return b.Unpack(ctx, s, w) })
+	return writeTempFile(ctx, vfs.OS(), func(w io.Writer) error { return b.Unpack(ctx, s, w) })
 }
 
-// writeTempFile calls fill to write an unlinked temporary file, and returns the file and its size.
-func writeTempFile(fsys vfs.FS, fill func(io.Writer) error) (vfs.File, int64, error) {
+// abortKey is the key of a context.CancelCauseFunc in the context of a repair.
+type abortKey struct{}
+
+// writeTempFile calls fill to write an unlinked temporary file, and returns the file and its size. A fault of the temporary directory
+// aborts a repair, which would otherwise go on as if the copy did not exist.
+func writeTempFile(ctx context.Context, fsys vfs.FS, fill func(io.Writer) error) (vfs.File, int64, error) {
+	abortRepair := func(err error) error {
+		if abort, ok := ctx.Value(abortKey{}).(context.CancelCauseFunc); ok {
+			abort(err)
+		}
+		return err
+	}
 	name := filepath.Join(os.TempDir(), "journalnode"+rand.Text())
 	file, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		//nolint:errorlint // a wrapped fs.ErrNotExist would suggest that the source lacks the segment
-		return nil, 0, fmt.Errorf("cannot create a temporary file for a segment (set TMPDIR to a writable directory): %v", err)
+		return nil, 0, abortRepair(fmt.Errorf("cannot create a temporary file for a segment (set TMPDIR to a writable directory): %v", err))
 	}
 	if err := fsys.Remove(name); err != nil {
 		return nil, 0, errors.Join(err, file.Close())
 	}
 	w := io.NewOffsetWriter(file, 0)
-	err = fill(w)
+	if err = fill(w); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		err = abortRepair(fmt.Errorf("%s has no room for a copy of a segment (free some space, or set TMPDIR): %w", os.TempDir(), err))
+	}
 	size, seekErr := w.Seek(0, io.SeekCurrent)
 	if err = errors.Join(err, seekErr); err != nil {
 		return nil, 0, errors.Join(err, file.Close())
