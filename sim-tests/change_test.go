@@ -481,17 +481,21 @@ func (o *changeOperator) answer(advice change.Advice) {
 		n.crash(history.Stop)
 		n.start()
 	case strings.Contains(text, "Which list did the last active NameNode have?"):
-		o.answerLastList(hostsIn(uriInText.FindString(text)))
+		o.answerLastList(text)
 	case strings.Contains(text, "the way back"):
 		o.goBack(hostsIn(uriInText.FindString(text)))
 	}
 }
 
 // answerLastList tells the truth about the last active NameNode's list, but trusts the guide's guess if that is close enough.
-func (o *changeOperator) answerLastList(guess []int) {
-	last := o.lastWritersList()
+func (o *changeOperator) answerLastList(question string) {
+	last, guess := o.lastWritersList(), hostsIn(uriInText.FindString(question))
+	_, remove, mayRemove := strings.Cut(question, "exactly that list, first remove")
+	differs := func(n *nameNode) bool { return o.runs(n) && distance(n.list, last) > 0 }
 	isFar := func(n *nameNode) bool { return o.runs(n) && distance(n.list, last) > 1 }
 	switch {
+	case mayRemove && distance(o.siteFiles[operatorHost], last) == 0 && !slices.ContainsFunc(o.nameNodes[:], differs):
+		o.goBack(except(last, hostsIn(remove)[:1]))
 	case distance(o.siteFiles[operatorHost], last) <= 1 && !slices.ContainsFunc(o.nameNodes[:], isFar):
 		id := slices.IndexFunc(o.nameNodes[:], func(n *nameNode) bool { return !o.isGone(n) })
 		o.controlNameNode(id, "start")

@@ -63,11 +63,16 @@ func (g guide) checkSilentNodes() Advice {
 }
 
 func (g guide) askLastList(list, guess List) Advice {
+	var shorter string
+	if lost := g.facts.Files.where(g.Lost.has); len(lost) > 0 && g.canElect(without(g.facts.Files, lost[:1])) && !g.canElect(g.facts.Files) {
+		shorter = fmt.Sprintf(" If the site files and all running NameNodes have exactly that list, first remove %s from it on all hosts, "+
+			"and restart the NameNodes.", lost[0])
+	}
 	return because("a NameNode with the list %s may miss edits, because the last one that was active may have had %s",
 		g.uriOf(list), g.uriOf(guess)).
-		ask("Which list did the last active NameNode have? If the site files and all running NameNodes have that list, or one that differs "+
+		ask("Which list did the last active NameNode have?%s If the site files and all running NameNodes have that list, or one that differs "+
 			"from it by one node, follow 'journalnode status' until a NameNode is active. Otherwise start no NameNode; %s",
-			g.wayBackTo("that list, probably "+g.uriOf(guess)+","))
+			shorter, g.wayBackTo("that list, probably "+g.uriOf(guess)+","))
 }
 
 // doubtedList returns a list with which the last active NameNode may have committed edits that a majority of the given list lacks. It
