@@ -69,16 +69,17 @@ func findActiveAhead(d Diagnosis) []Finding {
 	return nil
 }
 
-// isAheadOfJournal reports whether the journal lacks edits of the active NameNode n. As long as n can write, only the edits before
-// its open segment count, because it does not sync each edit at once.
+// isAheadOfJournal reports whether the journal lacks edits of the active NameNode n. As long as a majority is seen to have
+// its segment open, only the edits before that segment count, because it does not sync each edit at once.
 func (d Diagnosis) isAheadOfJournal(n admin.NameNode) bool {
 	hasUnfinishedSegment := func(node Node) bool { return node.Segment > 0 }
+	isSeenToServe := func(node Node) bool { return node.Reachable && node.MayServeWriter() } // A silent node may be dead.
 	switch {
 	case FindSegmentClosed(d) != nil, d.MayBeDeposed(n):
 		return n.LastTxID > d.LastTxID() || d.loss(n).Nodes != nil
 	case n.OwnList != nil: // It may be writing to other nodes.
 		return false
-	case (d.Idle || !d.HasWorkingWriter()) && d.Count(hasUnfinishedSegment) > 0: // It is not merely saving its namespace.
+	case (d.Idle || d.Count(isSeenToServe) < d.Majority) && d.Count(hasUnfinishedSegment) > 0: // It is not merely saving its namespace.
 		return d.loss(n).Nodes != nil
 	}
 	return d.loss(admin.NameNode{LastTxID: n.Segment - 1}).Nodes != nil

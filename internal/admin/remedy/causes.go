@@ -106,8 +106,7 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 	case diagnose.LostEdits:
 		return a.forLostEdits(f)
 	case diagnose.Diverged:
-		return run("", Step{Command: "journalnode fsck"}).thenAsk(Diverged,
-			"Which edit log is correct? A node may have missed a rollback, or the majority may have been reverted to a snapshot.")
+		return a.askWhichLog("Which edit log is correct? A node may have missed a rollback, or the majority may have been reverted to a snapshot.")
 	case diagnose.StandbyAhead:
 		return a.forStandbyAhead(f)
 	case diagnose.ActiveAhead:
@@ -154,6 +153,11 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 
 func (a adviser) askWhichNamespace() Advice {
 	return a.askWhetherLost().or(ask(OtherCluster, "Which namespace is in the NameNodes' VERSION files? Do not format anything."))
+}
+
+// askWhichLog asks the given question about diverged edit logs. Its answer discards edits on every node, so all of them must respond.
+func (a adviser) askWhichLog(question string) Advice {
+	return a.askWhetherLost().or(run("", Step{Command: "journalnode fsck"}).thenAsk(Diverged, "%s", question))
 }
 
 // RestartBackup is the last step in undoing a format.
@@ -228,9 +232,8 @@ func (a adviser) forLostEdits(f diagnose.Finding) Advice {
 	writing := a.HasWorkingWriter() && !a.Idle // A repair could discard the only copies of that writer's edits.
 	switch {
 	case f.Loss.Overwritten || writing:
-		return run("", Step{Command: "journalnode fsck"}).thenAsk(Diverged,
-			"A NameNode has written to %s since they lost data. Which edit log is correct? Do not stop a node until you know.",
-			diagnose.Names(f.Nodes))
+		return a.askWhichLog("A NameNode has written to " + diagnose.Names(f.Nodes) + " since they lost data. Which edit log is correct? " +
+			"Do not stop a node until you know.")
 	case len(f.Loss.Holders) > 0:
 		return a.onNodes(f.Nodes, repair)
 	case len(a.BlockingRecovery()) == 0: // A repair would find nothing to do.
