@@ -32,8 +32,8 @@ type repairOperator struct {
 	*world
 	random *rand.Rand
 	// cutAt is the disk modification before which the power fails in the next run, or 0 for none.
-	cutAt   int
-	tmpFull bool // in the next run, TMPDIR fills up once fsck has made its plan
+	cutAt         int
+	downloadsFail bool // in the next run, once fsck has made its plan
 	// reverted marks the nodes that were restored from a snapshot and have not been repaired yet.
 	reverted map[*node]bool
 }
@@ -169,8 +169,8 @@ func (r *repairOperator) repairAll(order []*node, hit, cutAt int) (refusal strin
 }
 
 // repairWithObstacle runs a repair on n under a condition that should prevent n from regaining its vote, and then
-// removes that condition. The condition is a stopped node, a conflicting copy, missing committed edits or a full
-// TMPDIR.
+// removes that condition. The condition is a stopped node, a conflicting copy, missing committed edits or downloads
+// that fail.
 func (r *repairOperator) repairWithObstacle(n *node) {
 	var replaced map[*node][]byte
 	switch r.random.IntN(7) {
@@ -189,7 +189,7 @@ func (r *repairOperator) repairWithObstacle(n *node) {
 		}
 		fallthrough
 	default:
-		r.tmpFull = true
+		r.downloadsFail = true
 	}
 	name := storage.InProgressName(r.newestSegment().First)
 	swap := func() {
@@ -397,8 +397,8 @@ func (r *repairOperator) run(n *node) (fsck.Report, error) {
 	planned, cut := false, false
 	c.FS = memfs.Inject(mem, func(op memfs.Op) error {
 		switch inJournal := strings.HasPrefix(op.Path, editsDir); {
-		case !inJournal && planned && r.tmpFull && op.Kind == "writeat":
-			return syscall.ENOSPC
+		case !inJournal && planned && r.downloadsFail && op.Kind == "writeat":
+			return syscall.ECONNRESET
 		case inJournal && r.cutAt > 0 && (strings.HasPrefix(op.Kind, "sync") || slices.Contains(changingOps, op.Kind)):
 			if r.cutAt--; r.cutAt == 0 {
 				cut = true
@@ -414,7 +414,7 @@ func (r *repairOperator) run(n *node) (fsck.Report, error) {
 		Progress: func(int, int) {}, Show: func(fsck.Report) { planned = true }}
 	report, err := o.Directory(r.ctx, journalDir)
 	r.trace(" fsck --repair on %s: %v %+v", history.Host(n.id), err, report)
-	if r.cutAt, r.tmpFull = 0, false; cut {
+	if r.cutAt, r.downloadsFail = 0, false; cut {
 		err = errPowerCut
 	} else if r.random.IntN(2) == 0 {
 		n.disk.cutPower()
