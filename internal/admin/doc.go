@@ -40,6 +40,7 @@
 //	nameservice.go   which nameservice writes a journal
 //	namenodes.go     their state
 //	tailer.go        how a standby follows the edit log
+//	fencing.go       how long its ZKFC would wait for a dead machine
 //	ownlist.go       the JournalNodes that they actually use
 //	caller.go        authenticated connections
 //	rolledits.go     rolling the edit log, and querying the last synced txid

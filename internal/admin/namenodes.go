@@ -81,11 +81,14 @@ type NameNode struct {
 
 	// OwnList is nil unless PollNameNodes has found that the NameNode runs with a different list of JournalNodes.
 	OwnList *OwnList `json:"-"`
+	// FormerList is set instead if the NameNode has the right names, but keeps dialing addresses that some of them no longer have.
+	FormerList *OwnList `json:"-"`
 	// Segment is the first txid of the segment that the NameNode has open on the JournalNodes, according to itself. It is
 	// set by PollNameNodes, and is 0 if there is no such segment or if it is unknown.
 	Segment storage.TxID `json:"-"`
-	// Tailer is set by PollNameNodes for a standby.
-	Tailer Tailer `json:"-"`
+	// Tailer and Fencing are set by PollNameNodes for a standby.
+	Tailer  Tailer  `json:"-"`
+	Fencing Fencing `json:"-"`
 	// LongestSilence is how long the NameNode may go without calling the JournalNodes while it is active. It is set by PollNameNodes.
 	LongestSilence time.Duration `json:"-"`
 }

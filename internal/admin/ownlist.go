@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"gojn/internal/base/compat"
 	"gojn/jnserver/peers"
 	"gojn/storage"
 )
@@ -21,9 +22,11 @@ type OwnList struct {
 	// JournalNodes that accept a connection.
 	Shared   []peers.Peer
 	OthersUp int
+	// Moved lists the nodes that have new addresses. It is set only in NameNode.FormerList.
+	Moved []peers.Peer
 }
 
-// PollNameNodes is like QueryNameNodes, but also sets ZKFC, OwnList, Segment, Tailer and LongestSilence.
+// PollNameNodes is like QueryNameNodes, but also sets ZKFC, OwnList, FormerList, Segment, Tailer, Fencing and LongestSilence.
 func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode {
 	all := c.QueryNameNodes(ctx, j)
 	ctx, cancel := c.withNameNodeTimeout(ctx)
@@ -38,7 +41,7 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 			continue
 		}
 		if n.State == NameNodeStandby {
-			wg.Go(func() { all[i].Tailer = c.queryTailer(ctx, n) })
+			wg.Go(func() { all[i].Tailer, all[i].Fencing = c.queryStandby(ctx, n) })
 		}
 		wg.Go(func() {
 			var status string
@@ -46,7 +49,7 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 				return
 			}
 			all[i].Segment = parseOpenSegment(status)
-			all[i].OwnList = c.compareLists(ctx, j, n, parseJournalStatus(status))
+			all[i].OwnList, all[i].FormerList = c.compareLists(ctx, j, n, parseJournalStatus(status))
 		})
 	}
 	wg.Wait()
@@ -58,41 +61,58 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 	return all
 }
 
-// compareLists compares the JournalNodes that NameNode n uses with the configured list. It returns nil if they match, or
-// if the lists cannot be compared.
-func (c *Cluster) compareLists(ctx context.Context, j peers.Journal, n NameNode, used []netip.AddrPort) *OwnList {
-	own := &OwnList{Addresses: used}
+// compareLists compares the JournalNodes that NameNode n uses with the configured list, and returns its OwnList and its FormerList. Both
+// are nil if the lists match, or cannot be compared.
+func (c *Cluster) compareLists(ctx context.Context, j peers.Journal, n NameNode, used []netip.AddrPort) (own, former *OwnList) {
+	list := &OwnList{Addresses: used}
 	nodes, _ := c.peers.All(ctx, j) // polling the JournalNodes reports the same error
-	others := slices.Clone(own.Addresses)
+	others := slices.Clone(used)
+	var moved []peers.Peer
 	for _, node := range nodes {
 		addrs := c.peers.Addresses(ctx, node)
 		if len(addrs) == 0 {
-			return nil
+			return nil, nil
 		}
 		if i := slices.IndexFunc(others, func(a netip.AddrPort) bool { return slices.Contains(addrs, a) }); i >= 0 {
-			own.Shared = append(own.Shared, node)
+			list.Shared = append(list.Shared, node)
 			others = slices.Delete(others, i, i+1)
+		} else if node.Host != n.Host() { // A host often has another address for itself.
+			moved = append(moved, node)
 		}
 	}
-	if len(own.Shared) == 0 { // the NameNode presumably reaches the nodes over another network
-		return nil
-	}
-	if len(own.Addresses) == len(nodes) && (len(others) == 0 || c.confMayListAll(ctx, j, n, nodes)) {
-		return nil
-	}
-	up := make(chan bool)
-	for _, address := range others {
-		go func() {
-			_, err := c.probePort(ctx, address.String())
-			up <- err == nil
-		}()
-	}
-	for range others {
-		if <-up {
-			own.OthersUp++
+	switch sameNames := len(used) == len(nodes) && (len(others) == 0 || c.confMayListAll(ctx, j, n, nodes)); {
+	case !sameNames && len(list.Shared) > 0: // Otherwise the NameNode presumably reaches the nodes over another network.
+		list.OthersUp = len(c.openPorts(ctx, others))
+		return list, nil
+	case sameNames && len(moved) > 0 && c.keepsAddresses(ctx, n):
+		open := c.openPorts(ctx, others)
+		list.OthersUp, list.Moved = len(open), moved
+		if aliases := slices.DeleteFunc(open, func(a netip.AddrPort) bool { return a.Addr().IsLoopback() }); len(aliases) < len(moved) {
+			return nil, list
 		}
 	}
-	return own
+	return nil, nil
+}
+
+func (c *Cluster) keepsAddresses(ctx context.Context, n NameNode) bool {
+	var version string
+	err := c.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "SoftwareVersion", &version)
+	return err == nil && compat.KeepsAddresses.In(compat.VersionOf(version))
+}
+
+// openPorts returns the addresses that accept a connection.
+func (c *Cluster) openPorts(ctx context.Context, addresses []netip.AddrPort) []netip.AddrPort {
+	open := make([]netip.AddrPort, len(addresses))
+	var wg sync.WaitGroup
+	for i, address := range addresses {
+		wg.Go(func() {
+			if _, err := c.probePort(ctx, address.String()); err == nil {
+				open[i] = address
+			}
+		})
+	}
+	wg.Wait()
+	return slices.DeleteFunc(open, func(a netip.AddrPort) bool { return !a.IsValid() })
 }
 
 var qjmOpenSegment = regexp.MustCompile(`Writing segment beginning at txid (\d{1,18})\.`)
@@ -132,7 +152,7 @@ func parseJournalStatus(status string) (addresses []netip.AddrPort) {
 
 // confMayListAll reports whether the NameNode's running configuration lists all of the nodes. It also returns true if
 // the NameNode does not respond, but not if it refuses the request. Comparing IP addresses is not enough: when a host
-// name moves to a new address, as when a pod is replaced, the NameNode follows it but keeps reporting the old address.
+// name moves to a new address, as when a pod is replaced, the NameNode keeps reporting the old address even if it follows the name.
 func (c *Cluster) confMayListAll(ctx context.Context, j peers.Journal, n NameNode, nodes []peers.Peer) bool {
 	conf, err := c.getFromNameNode(ctx, n.URL, "/conf")
 	if err != nil {

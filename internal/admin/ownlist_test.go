@@ -67,6 +67,36 @@ func TestNameNodeWithOwnList(t *testing.T) {
 	}
 }
 
+// TestNameNodeWithFormerAddress: a node has moved if a NameNode before 3.3.5 has an address for it at which nothing listens.
+func TestNameNodeWithFormerAddress(t *testing.T) {
+	for name, test := range map[string]struct{ version, uses, names, want string }{
+		"2.10.2":         {"2.10.2", "127.0.0.1 127.0.0.2 192.0.2.9", "jn1;jn2;jn3", "[jn3:8485]"},
+		"3.3.4":          {"3.3.4", "192.0.2.7 192.0.2.8 192.0.2.9", "jn1;jn2;jn3", "[jn1:8485 jn2:8485 jn3:8485]"},
+		"3.3.5":          {"3.3.5", "127.0.0.1 127.0.0.2 192.0.2.9", "jn1;jn2;jn3", ""},
+		"no version":     {"", "127.0.0.1 127.0.0.2 192.0.2.9", "jn1;jn2;jn3", ""},
+		"same addresses": {"2.7.7", "127.0.0.1 127.0.0.2 127.0.0.3", "jn1;jn2;jn3", ""},
+		"other names":    {"2.7.7", "127.0.0.1 127.0.0.2 192.0.2.9", "jn1;jn2;jn9", ""},
+		"an alias":       {"2.7.7", "127.0.0.1 127.0.0.2 192.0.2.3", "jn1;jn2;jn3", ""},
+	} {
+		runWithFakeClock(t, name, func(t *testing.T) {
+			beans := nodetest.NameNodeBeans{State: "active", Version: test.version, Names: test.names,
+				JournalNodes: strings.ReplaceAll(test.uses, " ", ":8485;") + ":8485"}
+			c := fakeCluster{nodes: []*fakeNode{{}, {}, {}}, noRPC: true, nameNode: beans}.open(t)
+			dial := c.options.Dial
+			c.options.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+				return dial(ctx, network, strings.Replace(address, "192.0.2.3", "127.0.0.3", 1))
+			}
+			got := ""
+			if former := c.PollNameNodes(t.Context(), ns1)[0].FormerList; former != nil {
+				got = fmt.Sprint(former.Moved)
+			}
+			if got != test.want {
+				t.Errorf("%q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
 // TestZKFCState: a ZKFC is probed at its configured port, even if these site files do not enable it.
 func TestZKFCState(t *testing.T) {
 	const automatic, openPort = "dfs.ha.automatic-failover.enabled true ", "dfs.ha.zkfc.port.ns1.a 8020 "

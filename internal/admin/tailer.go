@@ -8,9 +8,6 @@ import (
 	"time"
 )
 
-// justLoaded is how long after its last edit a standby's settings are not worth a request.
-const justLoaded = 10 * time.Second
-
 // A Tailer describes how a standby NameNode follows the edit log (Java EditLogTailer). The durations are measured on the
 // NameNode's own clock, and are 0 if unknown.
 type Tailer struct {
@@ -26,25 +23,21 @@ type Tailer struct {
 	AutomaticFailover bool
 }
 
-// queryTailer returns the state of a standby's tailer. To save a request, it returns the zero value if the standby has just
-// applied an edit.
-func (c *Cluster) queryTailer(ctx context.Context, n NameNode) Tailer {
+// queryStandby returns the state of a standby's tailer, and how its ZKFC would fence. The ZKFC is assumed to have the same site files.
+func (c *Cluster) queryStandby(ctx context.Context, n NameNode) (Tailer, Fencing) {
+	page, err := c.getFromNameNode(ctx, n.URL, "/conf")
+	conf, ok := parseConf(page.body)
+	if err != nil || !ok {
+		return Tailer{}, Fencing{}
+	}
 	var millis int64
-	err := c.NameNodeAttribute(ctx, n.URL, "FSNamesystem", "MillisSinceLastLoadedEdits", &millis)
-	if err != nil || millis <= justLoaded.Milliseconds() {
-		return Tailer{}
-	}
-	conf, err := c.getFromNameNode(ctx, n.URL, "/conf")
-	if err != nil {
-		return Tailer{}
-	}
-	t, ok := parseTailerSettings(conf.body)
-	if !ok {
-		return Tailer{}
+	t, ok := parseTailerSettings(conf)
+	if !ok || c.NameNodeAttribute(ctx, n.URL, "FSNamesystem", "MillisSinceLastLoadedEdits", &millis) != nil {
+		return Tailer{}, parseFencing(conf)
 	}
 	t.SinceLoad = time.Duration(millis) * time.Millisecond
-	t.SinceCheckpoint = elapsed(n.LastCheckpoint, conf.date)
-	return t
+	t.SinceCheckpoint = elapsed(n.LastCheckpoint, page.date)
+	return t, parseFencing(conf)
 }
 
 // elapsed returns the time between two readings of one clock, or 0 if either is unknown.
@@ -74,11 +67,7 @@ func parseConf(page []byte) (_ map[string]string, ok bool) {
 }
 
 // parseTailerSettings extracts the tailer's settings from a NameNode's /conf.
-func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
-	values, ok := parseConf(page)
-	if !ok {
-		return Tailer{}, false
-	}
+func parseTailerSettings(values map[string]string) (_ Tailer, ok bool) {
 	const backoffKey = "dfs.ha.tail-edits.period.backoff-max"
 	if _, found := values[backoffKey]; !found { // Early releases have no backoff.
 		values[backoffKey] = "0"
@@ -90,7 +79,7 @@ func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
 		Period:            max(roll, 0) + max(tail, backoff, 0),
 		AsksForRolls:      roll >= 0,
 		SavesLegacyImage:  values["dfs.namenode.legacy-oiv-image.dir"] != "",
-		AutomaticFailover: strings.EqualFold(values["dfs.ha.automatic-failover.enabled"], "true"),
+		AutomaticFailover: hasAutomaticFailover(values),
 	}, rollOK && tailOK && backoffOK
 }
 

@@ -31,7 +31,8 @@ func TestTailerSettings(t *testing.T) {
 		{conf: periods("120", "60", backoff, "1sm")},
 		{conf: periods("9223372036854775807", "60")},
 	} {
-		got, ok := parseTailerSettings([]byte(nodetest.SiteXML(test.conf)))
+		conf, _ := parseConf([]byte(nodetest.SiteXML(test.conf)))
+		got, ok := parseTailerSettings(conf)
 		if ok != (test.want != Tailer{}) || (ok && got != test.want) {
 			t.Errorf("%v: %+v, %t", test.conf, got, ok)
 		}
@@ -49,7 +50,6 @@ func TestQueryTailer(t *testing.T) {
 	}{
 		{periods("-1", "5"), time.Hour, clock.Add(-time.Minute), Tailer{SinceLoad: time.Hour, SinceCheckpoint: time.Minute, Period: 5 * time.Second}},
 		{periods("-1", "5"), time.Hour, time.Time{}, Tailer{SinceLoad: time.Hour, Period: 5 * time.Second}},
-		{conf: periods("-1", "5"), sinceLoad: justLoaded},
 		{conf: periods("-1", "soon"), sinceLoad: time.Hour},
 		{conf: nil, sinceLoad: time.Hour},
 	} {

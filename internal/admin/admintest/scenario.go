@@ -43,6 +43,8 @@ var shorthands = map[string]string{
 	"quiet":       "Clock=0s Health.LastCall.At=7m Health.LastCall.Client=10.0.0.1 Health.WritingSince=7m",
 	"unreachable": "State=unknown Unreachable=true Error=timeout LastTxID=0 ClusterID=",
 	"stalled":     "Tailer.Period=180s Tailer.SinceLoad=7m Tailer.SinceCheckpoint=7m Tailer.AsksForRolls=true",
+	"fences":      "AutomaticFailover=true ZKFC=running Fencing.Session=10s Fencing.Takes=9s Tailer.Period=180s",
+	"moved":       "FormerList.Addresses=1,2,9 FormerList.Shared=jn1,jn2 FormerList.Moved=jn3",
 	"stuck":       "stalled LastTxID=5 CheckpointTxID=5",
 	"overlapping": "Listed=false Segments= Overlap.Older=edits_1-5 Overlap.Newer=edits_5-10",
 	"diverged":    "Health.Conflicts.0.Node=jn1:8485 Health.Conflicts.0.Here=edits_6-10 Health.Conflicts.0.There=edits_6-10",

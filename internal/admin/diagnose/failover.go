@@ -11,8 +11,8 @@ import (
 	"gojn/storage"
 )
 
-// This file has the rules for a failover that does not happen, or that would fail. Both rest on a stalled standby. Each age
-// is measured on the clock of the machine that reports it, so the clocks need not agree.
+// This file has the rules and notes for a failover that does not happen, is slow, or would fail. The rules rest on a stalled standby.
+// Each age is measured on the clock of the machine that reports it, so the clocks need not agree.
 
 // manyUnreadSegments is more segments than the active NameNode finalizes while a healthy standby sleeps.
 const manyUnreadSegments = 10
@@ -44,6 +44,48 @@ func findDeadActive(d Diagnosis) []Finding {
 		}
 	}
 	return nil
+}
+
+// fencingNote mentions settings with which a ZKFC cannot fence a dead machine, or needs more than a minute for it.
+func (d Diagnosis) fencingNote() string {
+	for _, n := range d.NameNodes {
+		effect := fmt.Sprintf("fencing takes %.0f seconds", n.Fencing.Takes.Seconds())
+		if n.Fencing.Fails {
+			effect = "THERE IS NO AUTOMATIC FAILOVER, because sshfence cannot log in to it"
+		}
+		if n.Fencing.Fails || n.Fencing.Takes > time.Minute {
+			return fmt.Sprintf("if the active NameNode's machine is dead, %s (by the settings of NameNode %s). The clients have their own "+
+				"timeouts, which this command cannot see: see operations.md#fail-over-from-a-dead-machine", effect, n.Name())
+		}
+	}
+	return ""
+}
+
+// NextActive returns the standby that its ZKFC may be about to activate, while no NameNode is seen to be active.
+func (d Diagnosis) NextActive() (_ admin.NameNode, found bool) {
+	const takeover = time.Minute
+	silence, known := d.sinceLastCall()
+	isWriting := len(d.NameNodesIn(admin.NameNodeActive)) > 0 || (known && silence < time.Second) // A firewall may hide the writer.
+	if isWriting || d.Has(DeadActive) || d.EndangersEdits() || lacksMajority(d) {
+		return admin.NameNode{}, false
+	}
+	for _, n := range d.NameNodesIn(admin.NameNodeStandby) {
+		wait := n.Fencing.Session + n.Fencing.Takes
+		isRecent := silence < n.Tailer.Period+wait+takeover // An idle NameNode was silent before it died.
+		if wait > 0 && !n.Fencing.Fails && n.ZKFC != admin.ZKFCRefuses && isRecent {
+			return n, true
+		}
+	}
+	return admin.NameNode{}, false
+}
+
+func (d Diagnosis) failoverNote() string {
+	n, found := d.NextActive()
+	if !found {
+		return ""
+	}
+	return fmt.Sprintf("a failover may be under way: the ZKFC of NameNode %s needs about %.0f seconds if a machine is dead. "+
+		"Run this command again before you intervene", n.Name(), (n.Fencing.Session + n.Fencing.Takes).Seconds())
 }
 
 // sinceLastCall returns the time since a writer last called a node, or 0 if that is unknown. It ignores the nodes that are

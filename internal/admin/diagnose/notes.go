@@ -46,7 +46,8 @@ func latestHistory(q admin.Quorum) History {
 
 func (d Diagnosis) notes(s admin.Snapshot) []string {
 	now := s.At
-	notes := append([]string{DescribeUnknownNameNodes(s.NameNodesErr), d.nameNodesNote(), d.zkfcNote()}, d.stuckStandbyNotes()...)
+	notes := append([]string{DescribeUnknownNameNodes(s.NameNodesErr), d.nameNodesNote(), d.zkfcNote(), d.failoverNote(),
+		d.fencingNote()}, d.stuckStandbyNotes()...)
 	notes = append(notes, d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now))
 	notes = append(notes, d.versionNotes()...)
 	notes = append(notes, d.formatNote(), d.holesNote(), d.otherListNote())

@@ -8,12 +8,13 @@ import (
 	"gojn/jnserver/quorum"
 )
 
-// findOtherLists returns a finding for each NameNode that runs with a different list of JournalNodes. The active NameNode comes last.
+// findOtherLists returns a finding for each NameNode that runs with a different list of JournalNodes. The active NameNode comes last,
+// except among those with former addresses, which one failover renews on both NameNodes.
 func findOtherLists(d Diagnosis) []Finding {
 	all := d.WithOtherLists()
 	standbys := admin.InState(all, admin.NameNodeStandby, admin.NameNodeObserver)
 	var findings []Finding
-	for _, n := range slices.Concat(standbys, admin.InState(all, admin.NameNodeActive)) {
+	for _, n := range slices.Concat(standbys, admin.InState(all, admin.NameNodeActive), d.withFormerAddresses()) {
 		text := fmt.Sprintf("%s: it can use %d of the nodes in its list, and needs %d",
 			describeList(n), countUsableNodes(n, d.Nodes), ownMajority(n))
 		findings = append(findings, Finding{Text: text, NameNode: n})
@@ -46,6 +47,19 @@ func (d Diagnosis) WithOtherLists() []admin.NameNode {
 	return found
 }
 
+// withFormerAddresses returns the NameNodes that have a FormerList, with that list as their OwnList, and the active one first. A NameNode
+// that shares no address with the site files may use another network instead, unless the writer's calls come from a known address.
+func (d Diagnosis) withFormerAddresses() (found []admin.NameNode) {
+	isCaller := func(n admin.NameNode) bool { return d.LastCall != nil && n.IsAt(d.LastCall.Client) }
+	for _, n := range slices.Concat(d.NameNodesIn(admin.NameNodeActive), d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver)) {
+		if n.FormerList != nil && (len(n.FormerList.Shared) > 0 || slices.ContainsFunc(d.NameNodes, isCaller)) {
+			n.OwnList = n.FormerList
+			found = append(found, n)
+		}
+	}
+	return found
+}
+
 // countUsableNodes returns how many of the JournalNodes in n.OwnList the NameNode can use. It assumes that a node in
 // the site files is stopped unless it is in running.
 func countUsableNodes(n admin.NameNode, running []Node) int {
@@ -63,6 +77,14 @@ func countUsableNodes(n admin.NameNode, running []Node) int {
 func ownMajority(n admin.NameNode) int { return quorum.Majority(len(n.OwnList.Addresses)) }
 
 func describeList(n admin.NameNode) string {
+	var moved []string
+	for _, node := range n.OwnList.Moved {
+		moved = append(moved, node.String())
+	}
+	if moved != nil {
+		return fmt.Sprintf("NameNode %s still dials the former address of %s, which may delay each new connection until it aborts", n.Name(),
+			joinNames(moved))
+	}
 	return fmt.Sprintf("NameNode %s is running with a different list of JournalNodes from the site files (its list is %v)", n.Name(),
 		n.OwnList.Addresses)
 }
@@ -70,13 +92,14 @@ func describeList(n admin.NameNode) string {
 // LostOwnMajority describes a NameNode that would no longer have a majority of the nodes in its OwnList without the
 // stopping nodes, or returns "". If stopping is empty, it assumes that one arbitrary node stops.
 func (d Diagnosis) LostOwnMajority(stopping, staying []Node) string {
-	for _, n := range d.WithOtherLists() {
+	for _, n := range append(d.WithOtherLists(), d.withFormerAddresses()...) {
 		before := countUsableNodes(n, d.Nodes)
 		after := countUsableNodes(n, staying)
 		if len(stopping) == 0 {
 			after = max(before-1, n.OwnList.OthersUp)
 		}
-		if before >= ownMajority(n) && after < ownMajority(n) {
+		isWorking := before >= ownMajority(n) || n.OwnList.Moved != nil // Open connections to moved nodes still work.
+		if isWorking && after < ownMajority(n) {
 			return fmt.Sprintf("%s: during the restart it could use only %d of the nodes in its list, and needs %d",
 				describeList(n), after, ownMajority(n))
 		}

@@ -286,6 +286,14 @@ func (a adviser) forHole(hole storage.Range) Advice {
 }
 
 func (a adviser) forOtherList(n admin.NameNode) Advice {
+	switch moved := len(n.OwnList.Moved) > 0; {
+	case moved && n.State != admin.NameNodeActive:
+		return a.restartNameNode(n, "it resolves the names again when it starts")
+	case moved && a.canFailOver():
+		return a.failOverFor(OldList, "renews its addresses", "both NameNodes resolve the names again when they change their state")
+	case moved:
+		return Advice{}
+	}
 	show := run(a.hostOf(n), showNodeList)
 	// The safe way to restart the NameNode depends on how the list has changed. During change-nodes, the lists differ by one node.
 	differsByOne := len(n.OwnList.Addresses)+len(a.Nodes)-2*len(n.OwnList.Shared) == 1

@@ -28,6 +28,10 @@ func (a adviser) roll() Advice {
 		return Advice{}
 	}
 	if err := a.CheckRoll(); err != nil {
+		if next, found := a.NextActive(); found { // The writer may have died in the middle of a batch.
+			wait := run("", Step{Command: "journalnode status", Note: "run this again after NameNode " + next.Name() + " has taken over"})
+			return Advice{Next: append(a.checkSilentHosts().Next, wait.Next...)}
+		}
 		return ask(RestartNameNode, "A node needs an edit log roll, but %v. Is a NameNode saving its namespace or becoming active? "+
 			"If so, wait for it.", err)
 	}
@@ -143,9 +147,7 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 // next NameNode chooses its epoch from the first majority that responds, so every majority must contain a node that
 // reports the higher promise. A gojn node relays the promises of its peers, but a Java JournalNode does not.
 func (a adviser) failOver(node diagnose.Node) Advice {
-	ready := a.Ready() + len(a.nodesWithWorstFault(fault.PromisedMore))
-	standbyHasOtherList := len(admin.InState(a.WithOtherLists(), admin.NameNodeStandby)) > 0
-	if ready < a.Majority || standbyHasOtherList || a.NoneActive() || a.Has(diagnose.NoStandby, diagnose.MayLackEdits) {
+	if !a.canFailOver() {
 		return Advice{}
 	}
 	unaware := a.Count(func(n diagnose.Node) bool {
@@ -158,6 +160,18 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 				"because the other nodes do not report its higher promised epoch to NameNodes. When can you afford HDFS downtime?",
 			node.Address)
 	}
+	return a.failOverFor(HighPromise, "brings "+node.Address+" back into the quorum",
+		"a failover brings the node back into the quorum, but a roll does not")
+}
+
+func (a adviser) canFailOver() bool {
+	ready := a.Ready() + len(a.nodesWithWorstFault(fault.PromisedMore))
+	standbyHasOtherList := len(admin.InState(a.WithOtherLists(), admin.NameNodeStandby)) > 0
+	return ready >= a.Majority && !standbyHasOtherList && !a.NoneActive() && !a.Has(diagnose.NoStandby, diagnose.MayLackEdits)
+}
+
+// failOverFor returns the step that fails over to get an effect, or a question if no standby is ready. It requires canFailOver.
+func (a adviser) failOverFor(section Section, effect, note string) Advice {
 	active, _ := a.onlyActive()
 	standbys := slices.DeleteFunc(a.usableStandbys(), func(n admin.NameNode) bool { return n.SafeMode })
 	if stuck := a.StuckStandbys(); len(standbys) == 0 && len(stuck) > 0 {
@@ -165,10 +179,9 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	}
 	// A failover would also end a safe mode that the operator has entered.
 	if !active.HasReported() || active.SafeMode || len(standbys) == 0 {
-		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back into the quorum, "+
-			"and the NameNodes are not known to be ready for a failover. When can you afford a failover or a restart?", node.Address)
+		return ask(section, "Only a failover or a restart of the active NameNode %s, "+
+			"and the NameNodes are not known to be ready for a failover. When can you afford a failover or a restart?", effect)
 	}
-	note := "a failover brings the node back into the quorum, but a roll does not"
 	if active.AutomaticFailover {
 		note += ". First start the ZKFCs, if you have stopped them"
 	}

@@ -27,7 +27,16 @@ func (a adviser) askWhetherLost() Advice {
 // checkSilentHosts returns the steps that look at the nodes whose hosts do not even refuse a connection.
 func (a adviser) checkSilentHosts() Advice {
 	silent := a.Select(func(n diagnose.Node) bool { return isUnreachable(n) && !n.HasFaultKind(fault.NotRunning) })
-	return a.onNodes(silent, fault.Fault{Kind: fault.Silent}.Remedy)
+	hasNameNode := func(node diagnose.Node) bool {
+		return slices.ContainsFunc(a.NameNodes, func(n admin.NameNode) bool { return n.Unreachable && n.Host() == node.Peer.Host })
+	}
+	return a.onNodes(silent, func(dir string) fault.Remedy {
+		r := fault.Fault{Kind: fault.Silent}.Remedy(dir)
+		if slices.ContainsFunc(silent, hasNameNode) {
+			r.Note = "is the machine up, and can its ports be reached? If it is lost with its NameNode, see " + string(LostMaster)
+		}
+		return r
+	})
 }
 
 // startNodes returns the steps that start the nodes that are down. It leaves out a node that has left the list of each running NameNode.

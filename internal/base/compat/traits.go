@@ -58,6 +58,9 @@ var (
 	// ServerNameTag and JournalIDTag mean that metrics sinks get the tags serverName and JournalId.
 	ServerNameTag = since(3, 2, 0)
 	JournalIDTag  = since(3, 4, 0)
+	// KeepsAddresses means that a NameNode dials the address that a JournalNode's name had at first, for each new connection, and
+	// resolves the name again only after that has failed (HADOOP-18365).
+	KeepsAddresses = before(3, 3, 5)
 	// IntCacheCapacity means that the capacity of the edits cache is a Java int, which limits it to 2 GiB.
 	IntCacheCapacity = before(3, 5, 0)
 )

@@ -18,6 +18,7 @@ type NameNodeBeans struct {
 	Segment          int64 // the first txid of the open segment, if not 0
 	CheckpointTime   time.Time
 	ClusterID        string
+	Version          string
 	// JournalNodes and Names are semicolon-separated JournalNode addresses, reported in NameJournalStatus and in /conf
 	// respectively.
 	JournalNodes, Names string
@@ -40,6 +41,7 @@ func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		"NameNodeInfo::NameJournalStatus":          journalStatus,
 		"FSNamesystem::MillisSinceLastLoadedEdits": n.SinceLoad.Milliseconds(),
 		"NameNodeInfo::ClusterId":                  n.ClusterID,
+		"NameNodeInfo::SoftwareVersion":            n.Version,
 		"NameNodeInfo::JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d","MostRecentCheckpointTxId":"%d"}`,
 			n.TxID, n.Checkpoint),
 	}[attribute]
