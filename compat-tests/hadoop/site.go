@@ -116,6 +116,11 @@ func (s *Site) startJava(name string, c javaCommand) (*Process, error) {
 	return s.launcher.start(name, s.Dir, s.Install.argv(c, filepath.Join(s.Dir, "tmp")), s.asDaemon)
 }
 
+// StartClass starts a main class of the release, with the site files in the directory conf.
+func (s *Site) StartClass(name, conf, class string, args ...string) (*Process, error) {
+	return s.startJava(name, javaCommand{conf: conf, heap: "320m", class: class, args: args})
+}
+
 // A CommandError reports that a command exited with a nonzero code.
 type CommandError struct {
 	Name   string

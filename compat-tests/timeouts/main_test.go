@@ -1,4 +1,4 @@
-// Package timeouts tests slow or unresponsive DNS, LDAP and KDCs, and slow HTTP clients.
+// Package timeouts tests slow or unresponsive DNS, LDAP, KDCs and hosts, and slow HTTP clients.
 package timeouts
 
 import (
