@@ -35,6 +35,7 @@ esac
 
 if [ -z "${BENCH_IMAGES:-}" ]; then
   ./scripts/setup.sh
+  ./scripts/setup-server.sh network
   if ! command -v strace >/dev/null; then
     echo "installing strace"
     apt-get update -q

@@ -10,6 +10,7 @@
 //   - workload.go defines the writes that both clients time on one node.
 //   - namenode.go times mkdirs on real NameNodes.
 //   - failover.go times how long HDFS is down while a NameNode takes over.
+//   - deadmaster.go times how long a client waits when the active NameNode's machine dies.
 //   - processes.go measures startup time and memory.
 //   - idle.go measures idle nodes, whose connections are counted by connections.go.
 //   - slow.go times rolls, failovers and restarts on a slow disk, and counts its flushes.

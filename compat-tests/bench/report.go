@@ -36,7 +36,8 @@ func (r report) markdown() string {
 		}
 	}
 	b.WriteString("In all other times, rates and sizes that are compared, gojn is ahead.\n")
-	for _, t := range []table{r.failovers(), r.server(), r.standby(), r.hadoop(), r.nameNodeRatios(), r.slow(), r.startAndMemory(), r.idle()} {
+	for _, t := range []table{r.deadMasters(), r.failovers(), r.server(), r.standby(), r.hadoop(), r.nameNodeRatios(), r.slow(),
+		r.startAndMemory(), r.idle()} {
 		if len(t.lines) > 0 {
 			t.writeTo(&b)
 		}

@@ -86,7 +86,7 @@ func (r *row) add(got map[hadoop.Kind]values) {
 func (r *row) brief() string {
 	text := ""
 	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak, readP50, readP99, idleCPU, wakeUps, flushes,
-		downtime, recovery, replay, reads} {
+		downtime, recovery, replay, reads, takeover, clientWait} {
 		if s, ok := r.series[q]; ok {
 			c := s.toJava()
 			text += fmt.Sprintf("  %s %.1f/%.1f=%.2f (%.2f to %.2f)", q, c.Gojn, c.Other, c.Ratio, c.Low, c.High)

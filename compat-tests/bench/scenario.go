@@ -18,6 +18,7 @@ const (
 	secureClient              // the same client with Kerberos
 	nameNodes                 // mkdirs on NameNodes
 	failovers                 // a standby NameNode takes over an open segment
+	deadMasters               // the active NameNode's machine dies
 	idleNodes                 // no calls at all
 	slowDisk                  // rolls, takeovers and restarts on a disk with slow flushes
 )
@@ -55,13 +56,14 @@ type scale struct {
 	paced            time.Duration // length of a round in a paced scenario
 	idleSettle       time.Duration // delay between the last call and the measurement of idle nodes
 	idle             time.Duration // how long idle nodes are measured
+	waitsForMinutes  bool          // whether to run the scenarios that wait for Hadoop's long timeouts
 }
 
 var (
 	full = scale{
 		rounds: 8, processRounds: 6, nameNodeRounds: 20, calls: 2000, warmupOps: 75_000, segmentBytes: 256 << 20, openSegmentBytes: 200 << 20,
 		manifests: []int{50_000}, journals: []int{8, 32}, settle: 8 * time.Second, paced: 3 * time.Second,
-		idleSettle: 30 * time.Second, idle: time.Minute,
+		idleSettle: 30 * time.Second, idle: time.Minute, waitsForMinutes: true,
 	}
 	quick = scale{
 		rounds: 1, processRounds: 1, nameNodeRounds: 2, calls: 200, warmupOps: 500, segmentBytes: 8 << 20, openSegmentBytes: 8 << 20,
@@ -81,7 +83,7 @@ func scenarios(s scale) []scenario {
 	running := func(name string, round func(context.Context, *bench, *side) (timing, error)) scenario {
 		return scenario{name: name, concurrency: 1, rounds: s.rounds, warmupRounds: 2, round: onMain(round)}
 	}
-	list := append(slices.Concat(pacedScenarios(s), nativeScenarios(s), secureScenarios(s)),
+	list := append(slices.Concat(deadMasterScenarios(s), pacedScenarios(s), nativeScenarios(s), secureScenarios(s)),
 		running("heartbeat", func(ctx context.Context, b *bench, on *side) (timing, error) {
 			return b.client.measure(ctx, "heartbeat %s %d", on.channel("latency"), s.calls)
 		}))

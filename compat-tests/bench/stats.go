@@ -25,6 +25,9 @@ const (
 	replay   quantity = "replay"   // the milliseconds of that in which the NameNode downloads and applies edits
 	reads    quantity = "reads"    // how often a node reads the open segment in that time, on average
 
+	takeover   quantity = "takeover"    // seconds from the death of the active NameNode's machine until the standby is active
+	clientWait quantity = "client wait" // seconds from then until a running client has written again
+
 	lagP50  quantity = "lag p50" // microseconds from a batch's acknowledgement until a standby has it
 	lagP99  quantity = "lag p99"
 	readP50 quantity = "read p50" // microseconds from the sending of a batch until a standby has it

@@ -91,6 +91,20 @@ func (r report) nameNodeRatios() table {
 	return t
 }
 
+func (r report) deadMasters() table {
+	t := table{
+		title: "A master's machine dies",
+		text:  "Times in seconds, gojn / Java. Hadoop's timeouts decide them, so the two are not compared.",
+		heads: []string{"", "the client writes again", "the standby is active"},
+	}
+	for _, row := range r.rows {
+		if row.group == deadMasters {
+			t.add(row.label(), row.series[clientWait].cell(), row.series[takeover].cell())
+		}
+	}
+	return t
+}
+
 func (r report) failovers() table {
 	t := table{
 		title: "How long HDFS is down in a failover",
