@@ -1,12 +1,13 @@
 #!/bin/bash
-# Starts a process in a container of the JVM image. The argument is zookeeper, namenode, zkfc, datanode, or a Java class
-# followed by its arguments. Hadoop's jars are mounted at /opt/hadoop, and the site files at /etc/hadoop/conf. If its
+# Starts a process in a container of the JVM image. The argument is zookeeper, namenode, zkfc, datanode, or else dfs or a Java
+# class, followed by its arguments. Hadoop's jars are mounted at /opt/hadoop, and the site files at /etc/hadoop/conf. If its
 # volume is empty, nn1 formats the namespace and nn2 bootstraps from nn1, so `docker compose up` needs no other steps.
 set -euo pipefail
 
 hdfs=org.apache.hadoop.hdfs
-run() { java -Xmx"${HEAP:-128m}" -cp '/etc/hadoop/conf:/opt/hadoop:/opt/hadoop/lib/*' "$@"; }
-start() { exec java -Xmx"${HEAP:-128m}" -cp '/etc/hadoop/conf:/opt/hadoop:/opt/hadoop/lib/*' "$@"; }
+path='/etc/hadoop/conf:/opt/hadoop:/opt/hadoop/lib/*'
+run() { java -Xmx"${HEAP:-128m}" -cp "$path" "$@"; }
+start() { exec java -Xmx"${HEAP:-128m}" -cp "$path" "$@"; }
 await() { # await <host> <port>
   until (: <"/dev/tcp/$1/$2") 2>/dev/null; do sleep 0.2; done
 }
@@ -34,5 +35,6 @@ zkfc)
   start $hdfs.tools.DFSZKFailoverController
   ;;
 datanode) start $hdfs.server.datanode.DataNode ;;
+dfs) path=/etc/hadoop/conf/clients:$path start org.apache.hadoop.fs.FsShell "${@:2}" ;;
 *) start "$@" ;;
 esac

@@ -19,6 +19,9 @@ func TestCluster(t *testing.T) {
 		if state := must(runManualBlock(c.ctx, "state", "NAMENODE="+c.service["nn1"].id))(t); state != "active" && state != "standby" {
 			t.Errorf("nn1 is %q", state)
 		}
+		if listing := must(runManualBlock(c.ctx, "list", "NAMENODE="+c.service["nn1"].id))(t); !strings.Contains(listing, " supergroup ") {
+			t.Errorf("the root directory is %q", listing)
+		}
 	})
 	c.step("JournalNodes are confined", c.checkHardening)
 	c.step("files are written", func() {

@@ -6,10 +6,6 @@
   <property><name>ha.zookeeper.session-timeout.ms</name><value>4000</value></property>
   <property><name>ha.health-monitor.check-interval.ms</name><value>500</value></property>
   <property><name>ha.health-monitor.connect-retry-interval.ms</name><value>500</value></property>
-  <!-- The address of a stopped container does not respond, so keep the connection timeouts short. -->
+  <!-- The address of a stopped container does not respond. See "Fail over from a dead machine" in docs/operations.md. -->
   <property><name>ipc.client.connect.timeout</name><value>2000</value></property>
-  <property><name>ipc.client.connect.max.retries</name><value>1</value></property>
-  <property><name>ipc.client.connect.max.retries.on.timeouts</name><value>1</value></property>
-  <property><name>ipc.client.connect.retry.interval</name><value>200</value></property>
-  <property><name>ha.failover-controller.graceful-fence.rpc-timeout.ms</name><value>2000</value></property>
 </configuration>

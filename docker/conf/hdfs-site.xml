@@ -12,6 +12,7 @@
   <property><name>dfs.client.failover.proxy.provider.ns1</name>
     <value>org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider</value></property>
   <property><name>dfs.ha.automatic-failover.enabled</name><value>true</value></property>
+  <!-- No container runs sshd. -->
   <property><name>dfs.ha.fencing.methods</name><value>shell(/bin/true)</value></property>
 
   <!-- /data is a volume in every container. -->
