@@ -4,12 +4,13 @@
 #
 #   kerberos  has only /etc/hadoop/conf
 #   simple    is the same without Kerberos
-#   tdp       has Kerberos and a directory for each daemon; it also loses a master, and grows to five nodes
+#   tdp       has Kerberos and a directory for each daemon; it also grows to five nodes
 #   restore   is like kerberos, with two DataNodes; it only replaces a master, and restores a backup
+#   master    is like kerberos, with the manual's keys for a dead machine; it only loses a master, and replaces it in both ways
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=$1 hosts=(m1 m2 m3 m4) jn_conf=conf nn_conf=conf
-[ "$kind" != tdp ] || hosts+=(m5 m6) jn_conf=conf.jn nn_conf=conf.nn
+[ "$kind" != tdp ] || hosts+=(m5) jn_conf=conf.jn nn_conf=conf.nn
 . scripts/booted-hosts.sh
 
 site=$scratch/site # has the same path on each host
@@ -47,6 +48,10 @@ make_realm() {
   chmod 644 "$site"/*.keytab
 }
 
+add_manual_keys() { # add_manual_keys <block of docs/operations.md> <directory>
+  sed -n "/^<!-- keys: $1 -->/,/^\`\`\`\$/p" docs/operations.md | sed '1,2d; $d' | grep . | sed -i '/^<configuration>/r /dev/stdin' "$2/core-site.xml"
+}
+
 configure() { # configure <directory>
   mkdir -p "$1"
   # shellcheck disable=SC2016 # Hadoop expands the rule
@@ -67,6 +72,10 @@ configure() { # configure <directory>
     dfs.web.authentication.kerberos.principal HTTP/_HOST@EXAMPLE.COM dfs.web.authentication.kerberos.keytab "$site/HTTP.keytab" \
     dfs.datanode.kerberos.principal dn/_HOST@EXAMPLE.COM dfs.datanode.keytab.file "$site/dn.keytab" dfs.datanode.data.dir /data/blocks \
     ignore.secure.ports.for.testing true dfs.cluster.administrators hdfs >"$1/hdfs-site.xml"
+  if [ "$kind" = master ]; then
+    sed -i -E '/session-timeout|graceful-fence|max.retries|fencing.methods|log-roll/d' "$1"/*.xml
+    add_manual_keys all "$1"
+  fi
   if [ "$kind" = simple ]; then
     sed -i -E 's/<property><name>[^<]*(authentication|kerberos|keytab|initializers|token)[^<]*<.name><value>[^<]*<.value><.property>//g' "$1"/*.xml
     if grep kerberos "$1"/*.xml; then exit 1; fi
@@ -98,7 +107,7 @@ as_hdfs() { on "$1" inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/$n
 # web <method> <path> sends a WebHDFS request to whichever NameNode accepts it.
 web() {
   local host
-  for host in m1 m5 m2; do
+  for host in m1 m2; do
     in_lan curl -sf --noproxy '*' --connect-timeout 1 -m 60 --negotiate -u : --resolve "$host:9870:$(address $host)" -X "$1" \
       "http://$host:9870/webhdfs/v1/$2&user.name=hdfs" && return
   done
@@ -134,9 +143,8 @@ missing() { comm -23 <(sort "$scratch/acknowledged") <(web GET '?op=LISTSTATUS' 
 is_healthy() {
   patience=60 await "$1: the client writes" true more_than $(($(acknowledged) + 3))
   expect "no NameNode has aborted" "active active" echo "$(on m1 inside systemctl is-active namenode)" \
-    "$(on "$second_master" inside systemctl is-active namenode)"
+    "$(on m2 inside systemctl is-active namenode)"
 }
-second_master=m2
 
 write_inventory() {
   local host
@@ -267,34 +275,71 @@ moves_node() {
 }
 
 master_step() { # master_step <host> <block of docs/operations.md>
-  on "$1" inside bash -euc "$(block "$2" operations | sed 's/hadoop-hdfs-namenode/namenode/; s|=nn1 NAME_DIR=/data/1/|=m1 NAME_DIR=/data/|')" </dev/null
+  on "$1" inside env HADOOP_CONF_DIR=/etc/hadoop/conf HADOOP_USER_NAME=hdfs JN_DIR=/data/journal JN_USER=hdfs JN_GROUP=hadoop \
+    bash -euc "$(block "$2" operations | sed 's/hadoop-hdfs-namenode/namenode/; s|=nn1 NAME_DIR=/data/1/|=m1 NAME_DIR=/data/|')" </dev/null
 }
 
-# loses_master follows "A master host is lost" for the host of the active NameNode.
-loses_master() {
-  local host replace=(change-nodes -e '{gojn_from: [m1, m2, m4], gojn_to: [m1, m4, m5], gojn_lost: [m2]}')
-  on m1 inside env HADOOP_CONF_DIR=/etc/hadoop/$nn_conf sh -c "kinit -kt $site/hdfs.keytab hdfs && hdfs haadmin -failover nn1 nn2" >>"$scratch/hdfs.log" 2>&1
-  in_lan ip link set m2 down
-  on m2 inside systemctl stop namenode hadoop-hdfs-zkfc $unit
-  await "the other NameNode takes over" true more_than $(($(acknowledged) + 3))
+# start_client starts or restarts Hadoop's own client on m3, with that host's present site files and the manual's keys for clients.
+start_client() {
+  local dir=${works[m3]}/root/client
+  on m3 inside systemctl stop client 2>/dev/null || true
+  mkdir -p "$dir"
+  cp "${works[m3]}"/root/etc/hadoop/conf/*.xml compat-tests/internal/masters/java/Writer.java "$dir"
+  add_manual_keys clients "$dir"
+  on m3 inside kinit -c /client/tickets -kt "$site/hdfs.keytab" hdfs
+  on m3 inside systemd-run -q --collect --unit client -E KRB5CCNAME=FILE:/client/tickets -p StandardError=append:/client/log \
+    java -Xmx128m -XX:TieredStopAtLevel=1 -cp '/client:/opt/hadoop/lib/*:/opt/hadoop' /client/Writer.java "/$1"
+  client_writes "a client starts"
+}
+client_log() { grep -s "^$1 " "${works[m3]}/root/client/log" || true; }
+client_has() { [ "$(client_log acknowledged | grep -c /file)" -ge "$1" ] && echo true; }
+client_writes() { patience=90 await "$1: it writes" true client_has $(($(client_log acknowledged | grep -c /file || true) + 5)); }
+client_misses() { comm -23 <(client_log acknowledged | cut -d ' ' -f 2 | sort) <(as_superuser m3 'hdfs dfs -ls -R -C /' | sort); }
+nn1_transitions() { on m1 inside journalctl -u namenode | grep -c 'services required for'; }
+
+# loses_active_master fails over to m2, and cuts the power of that host.
+loses_active_master() {
+  await "m2 becomes active" "*succeeded" as_superuser m3 "hdfs haadmin -failover nn1 nn2"
+  client_writes "the client follows it there"
+  lose_host m2
+  client_writes "m2 dies, and the client follows the failover"
+  expect "status leads to the procedure" "*operations.md#a-master-host-is-lost*" as_superuser m3 "journalnode status"
+}
+
+replaces_master_under_its_name() {
+  local client
+  client=$(on m3 inside systemctl show -P MainPID client)
+  loses_active_master
+  boot_host m2 --bind-ro="$site"
+  play "a new host gets its name and address" "exit 0, [1-9]* changed" "$newest" rollout -e "gojn_package=$scratch/0.0.1.deb" --limit 'm2*'
+  on m2 inside kinit -kt "$site/hdfs.keytab" hdfs
+  master_step m2 join
+  master_step m2 master-standby
+  await "status finds nothing wrong" "*3 of 3 nodes receive*nn2 is standby at*succeeded" as_superuser m3 "journalnode status"
+  loses_active_master
+  expect "the client has never restarted" "$client" on m3 inside systemctl show -P MainPID client
+}
+
+replaces_master_under_new_name() {
+  local host before replace=(change-nodes -e '{gojn_from: [m1, m2, m3], gojn_to: [m1, m3, m4], gojn_lost: [m2]}')
   play "change-nodes.yml fails" "exit 2, 0 changed" "$newest" "${replace[@]}"
   expect "and asks for a standby" "*Which host is to run a standby*" cat "$output"
-
-  for host in m1 "${hosts[@]:2}"; do
-    on "$host" inside sh -c "sed -i 's/m3:8485/m4:8485/; s/m2:8020/m5:8020/; s/m2:9870/m5:9870/' /etc/hadoop/*/hdfs-site.xml"
-  done
+  for host in m1 m3 m4; do on $host inside sed -i 's/m2:8020/m4:8020/; s/m2:9870/m4:9870/' /etc/hadoop/conf/hdfs-site.xml; done
+  before=$(nn1_transitions)
   master_step m1 master-zkfc
-  master_step m5 master-standby
-  second_master=m5
-  sed -i '/^\[hdfs_nn\]$/a m5.example.com' "$scratch/inventory"
+  master_step m4 master-standby
+  on m3 inside systemctl restart hadoop-hdfs-datanode
+  start_client second
+  await "the new standby runs" "*standby*succeeded" as_superuser m3 "hdfs haadmin -getServiceState nn2"
+  expect "the active NameNode has stayed active" "$before" nn1_transitions
+  sed -i '/^\[hdfs_nn\]$/a m4.example.com' "$scratch/inventory"
   play "the next run replaces the lost node" "exit 0, [1-9]* changed" "$newest" "${replace[@]}"
-  expect "the new node runs" "m1:journalnode m4:journalnode m5:journalnode" each what_runs
-  expect "status finds nothing wrong" "*3 of 3 nodes receive*m5:8485*" journalnode status
-  is_healthy "after the loss of a master"
+  expect "status finds nothing wrong" "*3 of 3 nodes receive*m4:8485*succeeded" as_superuser m3 "journalnode status"
+  client_writes "the client has followed the change"
 }
 
 grows_to_five() {
-  local grow=(change-nodes -e '{gojn_from: [m1, m4, m5], gojn_to: [m1, m4, m5, m3, m6]}')
+  local grow=(change-nodes -e '{gojn_from: [m1, m2, m4], gojn_to: [m1, m2, m4, m3, m5]}')
   play "change-nodes.yml fails" "exit 2, [1-9]* changed" "$oldest" "${grow[@]}"
   expect "and asks about the former member's directory" "*Can the node start empty*" cat "$output"
   on m3 inside sh -c "systemctl stop $unit && mv /data/journal/ns1 /data/"
@@ -345,7 +390,7 @@ restores_after_lost_master() {
   await "the backup has that" "*/deleted*succeeded" as_superuser m3 "journalnode edits dump --op delete /backup"
   txid=$(as_superuser m3 "journalnode edits dump --op delete /backup" | awk '/deleted/ { print $1 - 1 }')
 
-  # The host keeps its JournalNode. Replacing that is the subject of the site tdp.
+  # The host keeps its JournalNode. Replacing that is the subject of the site master.
   on m2 inside systemctl stop namenode hadoop-hdfs-zkfc
   await "the other NameNode takes over" "*FileStatuses*" web GET '?op=LISTSTATUS'
   for host in "${hosts[@]}"; do on "$host" inside sed -i 's/m2:8020/m4:8020/; s/m2:9870/m4:9870/' /etc/hadoop/conf/hdfs-site.xml; done
@@ -401,6 +446,18 @@ if [ "$kind" = restore ]; then
   verdict
   exit
 fi
+if [ "$kind" = master ]; then
+  play "the nodes are switched" "exit 0, [1-9]* changed" "$newest" rollout -e "gojn_package=$scratch/0.0.1.deb"
+  on m3 inside systemctl start hadoop-hdfs-datanode
+  start_client first
+  replaces_master_under_its_name
+  replaces_master_under_new_name
+  on m3 inside systemctl stop client
+  expect "none of $(client_log acknowledged | wc -l) acknowledged paths is lost" "" client_misses
+  echo "The client's errors:" && client_log failed | cut -c -200
+  verdict
+  exit
+fi
 touch "$scratch/writing" "$scratch/acknowledged"
 write &
 reports_problems
@@ -408,10 +465,7 @@ switches_to_gojn
 upgrades
 warns_of_unknown_name
 moves_node
-if [ "$kind" = tdp ]; then
-  loses_master
-  grows_to_five
-fi
+[ "$kind" != tdp ] || grows_to_five
 switches_back
 rm "$scratch/writing"
 expect "none of $(acknowledged) acknowledged directories is lost" "" missing

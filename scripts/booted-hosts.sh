@@ -11,6 +11,8 @@ use() { name=gojn-hosts-$$-$1 work=${works[$1]:-} leader=${leaders[$1]:-} nspawn
 on() { (use "$1" && "${@:2}"); }
 each() { for host in "${hosts[@]:?}"; do on "$host" "$@"; done | paste -sd ' '; }
 address() { echo "192.0.2.${1#m}"; }
+hardware_address() { echo "02:00:00:00:00:0${1#m}"; }
+device() { if [ "$1" = m1 ]; then echo lan; else echo eth0; fi; }
 in_lan() { nsenter -t "${leaders[m1]}" -n -- "$@"; }
 
 halt_hosts() {
@@ -38,26 +40,37 @@ make_template() {
   ln -s "$jdk/bin/java" "$work/root/usr/bin/java"
 }
 
-# boot_hosts [option of systemd-nspawn]... boots a copy of the template for each host, and connects them.
-boot_hosts() {
-  local host binds=(--bind-ro="$jars:/opt/hadoop" --bind-ro="$jdk" "$@")
+# boot_hosts [option of systemd-nspawn]... boots all hosts.
+boot_hosts() { local host && for host in "${hosts[@]}"; do boot_host "$host" "$@"; done; }
+
+# boot_host <host> [option of systemd-nspawn]... boots a new copy of the template, and connects it. m1 must come first.
+boot_host() {
+  local host=$1 binds=(--bind-ro="$jars:/opt/hadoop" --bind-ro="$jdk" "${@:2}")
   [ ! -d /etc/java-17-openjdk ] || binds+=(--bind-ro=/etc/java-17-openjdk)
+  works[$host]=$(mktemp -d)
+  use "$host"
+  cp -a "$template/root" "$work/root"
+  echo "$host" >"$work/root/etc/hostname"
+  boot bookworm --hostname="$host" --resolv-conf=off "${binds[@]}"
+  leaders[$host]=$leader nspawns[$host]=$nspawn
+  if [ "$host" = m1 ]; then
+    in_lan ip link add lan type bridge
+  else
+    in_lan ip link add "$host" up master lan type veth peer eth0 netns "$leader"
+  fi
+  in_net ip address add "$(address "$host")/24" dev "$(device "$host")"
+  in_net ip link set "$(device "$host")" up address "$(hardware_address "$host")"
+}
+
+# lose_host <host> ends a host and removes its files. No other host learns of that, and nothing answers for its address.
+lose_host() {
+  local host
   for host in "${hosts[@]}"; do
-    works[$host]=$(mktemp -d)
-    use "$host"
-    cp -a "$template/root" "$work/root"
-    echo "$host" >"$work/root/etc/hostname"
-    boot bookworm --hostname="$host" --resolv-conf=off "${binds[@]}"
-    leaders[$host]=$leader nspawns[$host]=$nspawn
-    if [ "$host" = m1 ]; then
-      in_lan ip link add lan up type bridge
-      in_lan ip address add "$(address m1)/24" dev lan
-    else
-      in_lan ip link add "$host" up master lan type veth peer eth0 netns "$leader"
-      in_net ip address add "$(address "$host")/24" dev eth0
-      in_net ip link set eth0 up
-    fi
+    on "$host" in_net ip neighbour replace "$(address "$1")" lladdr "$(hardware_address "$1")" dev "$(device "$host")"
   done
+  in_lan ip link delete "$1"
+  use "$1" && halt
+  unset "works[$1]" "leaders[$1]" "nspawns[$1]"
 }
 
 jdk=$(compat-tests/hadoop/jdk.sh 17) || lacking "there is no JDK 17"
