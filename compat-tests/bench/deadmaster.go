@@ -72,7 +72,8 @@ func (b *bench) killMasters(ctx context.Context, release hadoop.Release, tuned b
 	all.Wait()
 	got := map[hadoop.Kind]values{}
 	for i, s := range sides {
-		got[s.kind] = values{takeover: outages[i].Takeover.Seconds(), clientWait: outages[i].Wait.Seconds()}
+		o := outages[i]
+		got[s.kind] = values{takeover: o.Takeover.Seconds(), transition: o.Transition.Seconds(), clientWait: o.Wait.Seconds()}
 	}
 	return got, errors.Join(errs...)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -160,26 +159,11 @@ func (c *failoverCluster) failOver(ctx context.Context, size int64, planned bool
 		return nil, err
 	}
 	log := n.FullLog()[logged:]
-	recovering, recoveryErr := timeBetween(log, "Starting recovery process for unclosed journal segments", "Catching up to latest edits")
-	replaying, replayErr := timeBetween(log, "Catching up to latest edits", "Will take over writing edit logs")
-	v := values{downtime: micros(took) / 1000, recovery: recovering, replay: replaying, reads: float64(readAfter-readBefore) / float64(3*size)}
+	recovering, recoveryErr := hadoop.TimeBetween(log, "Starting recovery process for unclosed journal segments", "Catching up to latest edits")
+	replaying, replayErr := hadoop.TimeBetween(log, "Catching up to latest edits", "Will take over writing edit logs")
+	v := values{downtime: micros(took) / 1000, recovery: micros(recovering) / 1000, replay: micros(replaying) / 1000,
+		reads: float64(readAfter-readBefore) / float64(3*size)}
 	return v, errors.Join(recoveryErr, replayErr, n.TransitionTo(ctx, "Standby"))
-}
-
-// timeBetween returns the milliseconds between two messages in a NameNode's log.
-func timeBetween(log, first, second string) (float64, error) {
-	var at [2]time.Time
-	for i, message := range []string{first, second} {
-		m := regexp.MustCompile(`(?m)^(\S+ \S+) INFO .*` + message).FindStringSubmatch(log)
-		if m == nil {
-			return 0, fmt.Errorf("the NameNode has not logged %q", message)
-		}
-		var err error
-		if at[i], err = time.Parse("2006-01-02 15:04:05,000", m[1]); err != nil {
-			return 0, err
-		}
-	}
-	return float64(at[1].Sub(at[0]).Milliseconds()), nil
 }
 
 // bytesRead returns how many bytes the nodes have read from files and sockets.

@@ -26,7 +26,8 @@ const (
 	reads    quantity = "reads"    // how often a node reads the open segment in that time, on average
 
 	takeover   quantity = "takeover"    // seconds from the death of the active NameNode's machine until the standby is active
-	clientWait quantity = "client wait" // seconds from then until a running client has written again
+	transition quantity = "transition"  // the seconds of that which follow the fencing
+	clientWait quantity = "client wait" // seconds from that death until a running client has written again
 
 	lagP50  quantity = "lag p50" // microseconds from a batch's acknowledgement until a standby has it
 	lagP99  quantity = "lag p99"

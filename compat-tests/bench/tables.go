@@ -94,12 +94,13 @@ func (r report) nameNodeRatios() table {
 func (r report) deadMasters() table {
 	t := table{
 		title: "A master's machine dies",
-		text:  "Times in seconds, gojn / Java. Hadoop's timeouts decide them, so the two are not compared.",
-		heads: []string{"", "the client writes again", "the standby is active"},
+		text: "Times in seconds, gojn / Java. Hadoop's timeouts decide them, so the two are not compared. The nodes have a part only in the " +
+			"last column. ZooKeeper's session ends some seconds earlier or later, by chance.",
+		heads: []string{"", "the client writes again", "the standby is active", "of that, after the fencing"},
 	}
 	for _, row := range r.rows {
 		if row.group == deadMasters {
-			t.add(row.label(), row.series[clientWait].cell(), row.series[takeover].cell())
+			t.add(row.label(), row.series[clientWait].cell(), row.series[takeover].cell(), row.series[transition].cell())
 		}
 	}
 	return t

@@ -242,3 +242,19 @@ func (n *NameNode) LoadedImage() (int64, error) {
 	}
 	return strconv.ParseInt(m[1], 10, 64)
 }
+
+// TimeBetween returns the time between two messages in a NameNode's log.
+func TimeBetween(log, first, second string) (time.Duration, error) {
+	var at [2]time.Time
+	for i, message := range []string{first, second} {
+		m := regexp.MustCompile(`(?m)^(\S+ \S+) INFO .*` + message).FindStringSubmatch(log)
+		if m == nil {
+			return 0, fmt.Errorf("the NameNode has not logged %q", message)
+		}
+		var err error
+		if at[i], err = time.Parse("2006-01-02 15:04:05,000", m[1]); err != nil {
+			return 0, err
+		}
+	}
+	return at[1].Sub(at[0]), nil
+}

@@ -240,15 +240,21 @@ func (c *Cluster) AwaitSettledStandby(ctx context.Context) error {
 type Outage struct {
 	// Takeover is the time until the standby has become active, and Wait the time until a running client has written again.
 	Takeover, Wait time.Duration
+	// Transition is the end of Takeover, which follows the fencing. The JournalNodes have a part only in that.
+	Transition time.Duration
 }
 
 // KillActiveMaster cuts the power of m1, and waits until the client writes again. It fails if an acknowledged operation is lost.
 func (c *Cluster) KillActiveMaster(ctx context.Context, w *Writer) (o Outage, err error) {
 	began := time.Now()
-	if err := errors.Join(c.Masters[0].PowerOff(), AwaitLog(ctx, c.NameNodes[1], TakesOver)); err != nil {
+	standby := c.NameNodes[1]
+	if err := errors.Join(c.Masters[0].PowerOff(), AwaitLog(ctx, standby, TakesOver)); err != nil {
 		return o, err
 	}
 	o.Takeover = time.Since(began)
+	if o.Transition, err = hadoop.TimeBetween(standby.FullLog(), "Stopping services started for standby", TakesOver); err != nil {
+		return o, err
+	}
 	if o.Wait, err = w.Await(ctx, began); err != nil {
 		return o, err
 	}
