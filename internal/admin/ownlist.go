@@ -152,7 +152,7 @@ func parseJournalStatus(status string) (addresses []netip.AddrPort) {
 
 // confMayListAll reports whether the NameNode's running configuration lists all of the nodes. It also returns true if
 // the NameNode does not respond, but not if it refuses the request. Comparing IP addresses is not enough: when a host
-// name moves to a new address, as when a pod is replaced, the NameNode keeps reporting the old address even if it follows the name.
+// name moves to a new address, as when a pod is replaced, the NameNode keeps reporting the old address.
 func (c *Cluster) confMayListAll(ctx context.Context, j peers.Journal, n NameNode, nodes []peers.Peer) bool {
 	conf, err := c.getFromNameNode(ctx, n.URL, "/conf")
 	if err != nil {

@@ -52,7 +52,9 @@ func (d Diagnosis) WithOtherLists() []admin.NameNode {
 func (d Diagnosis) withFormerAddresses() (found []admin.NameNode) {
 	isCaller := func(n admin.NameNode) bool { return d.LastCall != nil && n.IsAt(d.LastCall.Client) }
 	for _, n := range slices.Concat(d.NameNodesIn(admin.NameNodeActive), d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver)) {
-		if n.FormerList != nil && (len(n.FormerList.Shared) > 0 || slices.ContainsFunc(d.NameNodes, isCaller)) {
+		// The name of a lost host may have been given an unused address, which is no reason for a failover.
+		hasMoved := func(node Node) bool { return node.Reachable && slices.Contains(n.FormerList.Moved, node.Peer) }
+		if n.FormerList != nil && d.Count(hasMoved) > 0 && (len(n.FormerList.Shared) > 0 || slices.ContainsFunc(d.NameNodes, isCaller)) {
 			n.OwnList = n.FormerList
 			found = append(found, n)
 		}
