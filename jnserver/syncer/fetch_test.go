@@ -204,3 +204,57 @@ func TestLowSpacePausesDownloads(t *testing.T) {
 		b.wantSegments("[[1,3] [4,6]]")
 	})
 }
+
+// TestRoundReportsItsResult: the status and the log show what one round has installed, and what no peer could supply.
+func TestRoundReportsItsResult(t *testing.T) {
+	size := int64(len(segmentFile(1, 3)))
+	for name, test := range map[string]struct {
+		change                  func(*fakeCluster, *testNode)
+		synced, missing, failed int64
+		downloads               int
+		logged                  string
+	}{
+		"all arrive": {func(*fakeCluster, *testNode) {}, 4, 0, 0, 4, "gaps are filled"},
+		"one fails":  {func(c *fakeCluster, _ *testNode) { delete(c.others[0].segments, 4) }, 3, 1, 1, 4, "could not be fetched"},
+		"all fail":   {func(c *fakeCluster, _ *testNode) { clear(c.others[0].segments) }, 0, 4, 4, 3, "could not be fetched"},
+		"a rollback intervenes": {func(c *fakeCluster, b *testNode) {
+			c.others[0].setLog("1-3")
+			c.onDownload = func(*fakePeer, storage.TxID) { b.must(b.j.DiscardSegments(1)) }
+		}, 0, 0, 0, 1, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := &fakeCluster{}
+				c.addPeer(90).addMany(4)
+				b := newTestNode(t, c, func(cfg *syncer.Config) { cfg.Downloads = 1 }).format()
+				test.change(c, b)
+				b.start()
+				advanceTime(500 * time.Millisecond)
+				st := b.s.Status()[0]
+				if st.Synced != test.synced || st.SyncedBytes != test.synced*size || int64(st.Missing) != test.missing || st.Failed != test.failed ||
+					len(c.downloads()) != test.downloads {
+					t.Errorf("%+v after %q", st, c.downloads())
+				}
+				for _, text := range []string{"gaps are filled", "could not be fetched"} {
+					if (b.log.count(text) > 0) != (text == test.logged) {
+						t.Errorf("want %q in:\n%s", test.logged, b.log.text.String())
+					}
+				}
+			})
+		})
+	}
+}
+
+// TestKnownBadCopyHidesNoOther: a peer whose copy was rejected does not keep the node from asking the next peer.
+func TestKnownBadCopyHidesNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &fakeCluster{}
+		c.addPeer(90).setLog("4-6c")
+		later := c.addPeer(90)
+		b := newTestNode(t, c, nil).format().start()
+		advanceTime(time.Minute)
+		c.change(func() { later.add(4, 6) })
+		advanceTime(5 * time.Minute)
+		b.wantSegments("[[4,6]]")
+	})
+}

@@ -1,12 +1,16 @@
 package syncer_test
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"gojn/jnserver/peers"
 	"gojn/jnserver/syncer"
 	"gojn/storage"
+	"gojn/storage/vfs/memfs"
 )
 
 // TestFormatAdoptsPromisedEpoch: a newly formatted node immediately adopts its peer's promised epoch. Otherwise another
@@ -91,5 +95,28 @@ func TestFormat(t *testing.T) {
 		b.format() // by hand
 		advanceTime(3 * time.Second)
 		b.wantSegments("[[1,3]]")
+	})
+}
+
+// TestFormatSkipsPeersWithoutJournal: neither this node's own address nor an unformatted peer keeps the journal from being formatted. A
+// promise that cannot be stored is reported.
+func TestFormatSkipsPeersWithoutJournal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &fakeCluster{}
+		c.addPeer(0).refusal = peers.ErrMyself
+		c.addPeer(0).promised = 3
+		c.addPeer(0).info = storage.StorageInfo{}
+		b := newTestNode(t, c, func(cfg *syncer.Config) { cfg.Format = true })
+		b.hook = func(op memfs.Op) error {
+			if op.Kind == "rename" && strings.Contains(op.Path, "last-promised-epoch") {
+				return errors.New("input/output error")
+			}
+			return nil
+		}
+		b.start()
+		advanceTime(time.Minute)
+		if !b.j.Snapshot().Formatted() || b.log.count("cannot be formatted") == 0 {
+			t.Errorf("%+v\n%s", b.j.Snapshot(), b.log.text.String())
+		}
 	})
 }

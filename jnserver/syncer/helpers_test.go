@@ -54,6 +54,7 @@ type fakePeer struct {
 	promised      storage.Epoch
 	segments      map[storage.TxID][]byte // keyed by first txid
 	ends          map[storage.TxID]storage.TxID
+	refusal       error // if not nil, every RPC fails
 	downloadErr   error // if not nil, every download fails
 }
 
@@ -77,9 +78,11 @@ func (o *fakePeer) addMany(count storage.TxID) *fakePeer {
 type fakeCluster struct {
 	mu               sync.Mutex
 	others           []*fakePeer
-	unlisted         bool // the node under test is not among the configured JournalNodes
-	unconfigured     bool // no other nodes are configured
-	manifestRequests int  // number of manifest requests
+	moreJournals     []peers.Journal // configured before ns1
+	unlisted         bool            // the node under test is not among the configured JournalNodes
+	unconfigured     bool            // no other nodes are configured
+	manifestRequests int             // number of manifest requests
+	nameservice      string          // of the last request for the list of ns1
 	fetched          []string
 	onDownload       func(o *fakePeer, first storage.TxID) // called in each download
 	activeDownloads  int
@@ -99,10 +102,13 @@ func (c *fakeCluster) Journals() ([]peers.Journal, []error) {
 	if c.unconfigured {
 		return nil, nil
 	}
-	return []peers.Journal{{ID: "ns1", Nameservice: "ns1"}}, nil
+	return append(slices.Clone(c.moreJournals), peers.Journal{ID: "ns1", Nameservice: "ns1"}), nil
 }
 
-func (c *fakeCluster) Of(context.Context, peers.Journal) (peers.List, error) {
+func (c *fakeCluster) Of(_ context.Context, j peers.Journal) (peers.List, error) {
+	if j.ID == "ns1" {
+		c.change(func() { c.nameservice = j.Nameservice })
+	}
 	list := peers.List{Nodes: len(c.others) + 1}
 	if c.unlisted {
 		list.Nodes--
@@ -118,7 +124,7 @@ var errDown = errors.New("connection refused")
 func (c *fakeCluster) reachablePeer(p peers.Peer) (*fakePeer, error) {
 	for _, o := range c.others {
 		if o.Peer == p && !o.down {
-			return o, nil
+			return o, o.refusal
 		}
 	}
 	return nil, errDown

@@ -62,6 +62,7 @@ func (b *testNode) uncompared() string {
 // whether or not it fetches segments. It remembers a comparison that it could not complete.
 func TestConflicts(t *testing.T) {
 	const differs = "4-6 contains other transactions than on jn2:8485"
+	committed := func(txid storage.TxID) func(*fakePeer) { return func(o *fakePeer) { o.committed = txid } }
 	for name, c := range map[string]struct {
 		here, there     string
 		change          func(*fakePeer)
@@ -84,9 +85,21 @@ func TestConflicts(t *testing.T) {
 		"purged":                   {here: "1-3x", there: "7-9e"},
 		"corrupt":                  {here: "1-3 4-6", there: "1-3 4-6c", due: "6", read: "4 1"},
 		"corrupt and overlapping":  {here: "1-3 4-6", there: "1-3 5-9c", due: "6", read: "5 1"},
-		"not committed":            {here: "1-3 4-6x", there: "1-3 4-6", change: func(o *fakePeer) { o.committed = 5 }, due: "6", read: "1"},
-		"overlap, not committed":   {here: "1-3 4-6x", there: "1-3 6-9", change: func(o *fakePeer) { o.committed = 8 }, due: "6", read: "1"},
-		"silent":                   {here: "1-3x", there: "1-3", change: func(o *fakePeer) { o.down = true }, due: "3"},
+		"not committed":            {here: "1-3 4-6x", there: "1-3 4-6", change: committed(5), due: "6", read: "1"},
+		"overlap, not committed":   {here: "1-3 4-6x", there: "1-3 6-9", change: committed(8), due: "6", read: "1"},
+		"just committed":           {here: "1-3 4-6x", there: "1-3 4-6", change: committed(6), want: differs, due: "6"},
+		"the own is not committed": {here: "1-3 4-9x", there: "1-3 4-6", change: committed(8), due: "9", read: "1"},
+		"the own, just committed":  {here: "1-3 4-9x", there: "1-3 4-6", change: committed(9), want: "4-9 overlaps with 4-6 on jn2:8485", due: "9"},
+		"the peer's, just committed": {here: "1-3 4-6x", there: "1-3 6-9", change: committed(9), want: "4-6 overlaps with 6-9 on jn2:8485",
+			due: "6"},
+		"one txid in common":      {here: "1-3 6-7x", there: "1-3 4-6", want: "6-7 overlaps with 4-6 on jn2:8485", due: "7"},
+		"after a common segment":  {here: "4-6 7-9x", there: "4-6 5-9", want: "7-9 overlaps with 5-9 on jn2:8485", due: "9"},
+		"not purged on the peer":  {here: "1-4x", there: "4-9", change: committed(8), due: "4"},
+		"the peer has nothing":    {here: "1-3", due: "3"},
+		"silent, and only txid 1": {here: "1-1", there: "1-1", change: func(o *fakePeer) { o.down = true }, due: "1"},
+		"downloads fail": {here: "1-3 4-6", there: "1-3 4-6", change: func(o *fakePeer) { o.downloadErr = errors.New("403") }, due: "6",
+			read: "4 4 4"},
+		"silent": {here: "1-3x", there: "1-3", change: func(o *fakePeer) { o.down = true }, due: "3"},
 		"another namespace": {here: "1-3x", there: "3-9", change: func(o *fakePeer) { o.downloadErr = errors.New("403") }, due: "3",
 			read: "3 3 3"},
 	} {
@@ -101,6 +114,9 @@ func TestConflicts(t *testing.T) {
 					advanceTime(5 * time.Minute)
 					if b.conflicts() != c.want || b.uncompared() != c.due {
 						t.Errorf("conflicts %q, still due %q", b.conflicts(), b.uncompared())
+					}
+					if logged := b.log.count("cannot be compared") > 0; logged != (cluster.others[0].downloadErr != nil) {
+						t.Errorf("a failed comparison is logged: %t", logged)
 					}
 					read := strings.ReplaceAll(strings.Join(cluster.downloads(), " "), "jn2 ", "")
 					if noFetch && c.want == "" && read != c.read {
@@ -141,6 +157,52 @@ func TestConflictSurvivesRestarts(t *testing.T) {
 		})
 		if advanceTime(3 * time.Minute); b.conflicts() != "" || b.uncompared() != "" {
 			t.Errorf("after the repair: conflicts %q, still due %q", b.conflicts(), b.uncompared())
+		}
+	})
+}
+
+// TestOtherClusterIsNotCompared: nodes among which this one is not listed can neither contradict it nor clear it. A node without segments
+// has nothing to remember.
+func TestOtherClusterIsNotCompared(t *testing.T) {
+	for here, due := range map[string]string{"1-3x": "3", "1-3": "3", "": ""} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &fakeCluster{unlisted: true}
+			c.addPeer(100).setLog("1-3")
+			b := newTestNodeOn(t, stoppedNodeWith(t, here), c, nil).start()
+			if advanceTime(5 * time.Minute); b.conflicts() != "" || b.uncompared() != due {
+				t.Errorf("%q: conflicts %q, still due %q", here, b.conflicts(), b.uncompared())
+			}
+		})
+	}
+}
+
+// TestComparisonNeedsEachPeer: one matching peer does not end a comparison, but a purge does.
+func TestComparisonNeedsEachPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &fakeCluster{}
+		c.addPeer(100).setLog("4-6")
+		c.addPeer(100).down = true
+		b := newTestNodeOn(t, stoppedNodeWith(t, "4-6"), c, nil)
+		b.must(storage.SetUncompared(b.j.View(), []storage.TxID{3}))
+		b.start()
+		if advanceTime(5 * time.Minute); b.uncompared() != "6" {
+			t.Errorf("still due %q", b.uncompared())
+		}
+	})
+}
+
+// TestMatchesEndWithRollback: segments that have matched are read again after a rollback, because their names may have been used again.
+func TestMatchesEndWithRollback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &fakeCluster{}
+		peer := c.addPeer(100).setLog("1-3")
+		c.addPeer(100).down = true
+		b := newTestNodeOn(t, stoppedNodeWith(t, "1-3 4-6"), c, nil).start()
+		advanceTime(time.Minute)
+		c.change(func() { peer.setLog("1-3x") })
+		b.must(b.j.DiscardSegments(4))
+		if advanceTime(5 * time.Minute); b.conflicts() != "1-3 contains other transactions than on jn2:8485" {
+			t.Errorf("conflicts %q", b.conflicts())
 		}
 	})
 }

@@ -9,6 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gojn/hadooprpc"
+	"gojn/internal/base/javaerr"
+	"gojn/jnserver/peers"
 	"gojn/jnserver/syncer"
 	"gojn/storage"
 	"gojn/storage/vfs/memfs"
@@ -140,6 +143,53 @@ func TestRounds(t *testing.T) {
 		advanceTime(time.Hour)
 		if n := strings.Count(b.log.text.String(), "\n") - before; n != 1 || b.log.count("a JournalNode is responding again") != 1 {
 			t.Errorf("%d lines:\n%s", n, b.log.text.String())
+		}
+	})
+}
+
+// TestPeersThatRefuse: a round fails if no peer responds, or if all have shown that they are not this node although one should be.
+func TestPeersThatRefuse(t *testing.T) {
+	notFormatted := &hadooprpc.RemoteError{Class: string(javaerr.JournalNotFormatted)}
+	for name, test := range map[string]struct {
+		unlisted       bool
+		refusals       []error
+		segments, fail string
+	}{
+		"no peers":            {segments: "[]"},
+		"all are down":        {refusals: []error{errDown}, segments: "[]", fail: "no other JournalNode"},
+		"the last responds":   {refusals: []error{peers.ErrMyself, errDown, nil}, segments: "[[1,3]]"},
+		"one may be this one": {unlisted: true, refusals: []error{&hadooprpc.RemoteError{Class: "Other"}, nil}, segments: "[[1,3]]"},
+		"none is this one":    {unlisted: true, refusals: []error{notFormatted, nil}, segments: "[]", fail: "not among"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := &fakeCluster{unlisted: test.unlisted}
+				for _, refusal := range test.refusals {
+					c.addPeer(90).add(1, 3).refusal = refusal
+				}
+				b := newTestNode(t, c, nil).format().start()
+				advanceTime(time.Minute)
+				b.wantSegments(test.segments)
+				if err := b.s.Status()[0].LastError; (err != nil) != (test.fail != "") || !strings.Contains(fmt.Sprint(err), test.fail) {
+					t.Errorf("the round has ended with %v", err)
+				}
+			})
+		})
+	}
+}
+
+// TestNameserviceOfQueries: the peers are looked up by the nameservice that a client has given, or else by the journal's configured one.
+func TestNameserviceOfQueries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &fakeCluster{moreJournals: []peers.Journal{{ID: "other", Nameservice: "other"}}}
+		b := newTestNode(t, c, nil).format().start()
+		for _, want := range []string{"ns1", "given"} {
+			advanceTime(3 * time.Minute)
+			if c.nameservice != want {
+				t.Errorf("%q, want %q", c.nameservice, want)
+			}
+			_, err := b.node.Journal("ns1", "given")
+			b.must(err)
 		}
 	})
 }

@@ -24,7 +24,7 @@ type part struct {
 }
 
 const (
-	quorum               = "jnserver/quorum"
+	quorum, syncer       = "jnserver/quorum", "jnserver/syncer"
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
 	admin, status        = "internal/admin", "internal/admin/status"
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
@@ -43,7 +43,8 @@ const (
 // Every non-test Go file in these directories is mutated unless exempt.txt lists it, so that a new file or package cannot be
 // overlooked. That includes the subdirectories of trees, but not those of flatDirs.
 var (
-	trees    = []string{journal, prealloc, "jnserver/extension", quorum, fsck, backup, diagnose, remedy, change, restart, authorize, ldapgroups}
+	trees = []string{journal, prealloc, "jnserver/extension", quorum, syncer, fsck, backup, diagnose, remedy, change, restart, authorize,
+		ldapgroups}
 	flatDirs = []string{storage, admin, security}
 )
 
@@ -58,6 +59,7 @@ var parts = []part{
 	{dir: repair, testedIn: []string{repair, whole}},
 	{dir: offline, testedIn: []string{offline, formatcopy, fsck}},
 	{dir: quorum, testedIn: []string{quorum}},
+	{dir: syncer, testedIn: []string{syncer}},
 	{dir: fsck, testedIn: []string{fsck}},
 	{dir: admin, testedIn: []string{admin, status, diagnose, remedy}},
 	{dir: diagnose, testedIn: []string{diagnose, remedy, restart}},
