@@ -63,6 +63,26 @@ func TestSaveRepairsNeededFiles(t *testing.T) {
 	}
 }
 
+// TestSaveRepairsOnlyWithSameContent: a damaged file is not replaced by one that has the same txids and length, but other content.
+func TestSaveRepairsOnlyWithSameContent(t *testing.T) {
+	for file, change := range map[string]func(*fixture){
+		"0000000002/edits_0000000000000000004-0000000000000000006.zst": func(w *fixture) { w.setCluster(3, ".1. .9. .3. .4+") },
+		"0000000003/fsimage_0000000000000000003.zst":                   func(w *fixture) { w.NameNodes[0].Image, w.NameNodes[1].Image = "other 3", "other 3" },
+	} {
+		t.Run(path.Base(file), func(t *testing.T) {
+			w := newFixture(t)
+			w.setCluster(3, ".1. .2.").wantSave("ok")
+			w.setCluster(3, ".1. .2. .3. .4+").wantSave("ok")
+			w.damage("/saved/ns1/"+file, "gone")
+			change(w)
+			outcome := w.save()
+			if _, err := w.store.Size("/saved/ns1/" + file); err == nil {
+				t.Errorf("the file is back after: %s", outcome)
+			}
+		})
+	}
+}
+
 // damage removes a file of the backup, cuts it short, or changes one of its bytes.
 func (w *fixture) damage(file, how string) {
 	w.Helper()
