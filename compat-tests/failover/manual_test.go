@@ -26,9 +26,10 @@ func TestManualFailover(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}, manualFailover)
 }
 
-// TestFailoverOnEachRelease: on each release that the README names, the standby takes over from a killed NameNode with all edits.
+// TestFailoverOnEachRelease: on each release that the README names, the standby takes over from a killed NameNode with all edits. Each
+// runs on the JDK that its sites have.
 func TestFailoverOnEachRelease(t *testing.T) {
-	on := harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3", Each: true}
+	on := harness.Releases{Long: "2.7.7-jdk8 2.10.2-jdk8 3.1.4-jdk8 3.3.6-jdk8 3.4.2 3.4.3 3.5.0", Each: true}
 	harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
 		p.StartManualHA()

@@ -87,7 +87,7 @@ func (i *Installation) Compile(ctx context.Context, name string, sources map[str
 		fmt.Fprintf(sum, "%s %d\n", name, len(sources[name]))
 		sum.Write(sources[name])
 	}
-	dir := filepath.Join(i.cache, i.Release.Version+"-"+name+"-"+hex.EncodeToString(sum.Sum(nil))[:12])
+	dir := filepath.Join(i.cache, i.Release.Name()+"-"+name+"-"+hex.EncodeToString(sum.Sum(nil))[:12])
 	err := ensureCached(i.cache, dir, func() bool { return exists(dir) }, func(tmp string) error {
 		argv := []string{"-nowarn", "-proc:none", "-d", tmp, "-cp", i.ClassPath(more...)}
 		for _, name := range names {

@@ -17,10 +17,29 @@ type Release struct {
 }
 
 // The JDKs of the tests. Hadoop before 3.4.3 cannot run on the current one, in which Subject.getSubject always throws.
+// Most sites before Hadoop 3.4 run on JDK 8, which only the long tests need.
 const (
+	JDK8       = 8
 	OldJDK     = 17
 	CurrentJDK = 25
 )
+
+// OnJDK8 returns the release as it runs on JDK 8.
+func (r Release) OnJDK8() Release {
+	r.jdk, r.jvm = JDK8, nil
+	return r
+}
+
+// JDK returns the major version of the JDK on which the release runs.
+func (r Release) JDK() int { return r.jdk }
+
+// Name returns the version, with the suffix -jdk8 if the release runs on that JDK.
+func (r Release) Name() string {
+	if r.jdk == JDK8 {
+		return r.Version + "-jdk8"
+	}
+	return r.Version
+}
 
 // openInternals holds the flags that open JDK internals to releases that predate Java modules.
 var openInternals = []string{

@@ -36,7 +36,12 @@ var jdkScript string
 
 // FindJDK returns the directory of a JDK with the given major version. The error wraps [ErrNoRuntime].
 func FindJDK(ctx context.Context, major int) (string, error) {
-	out, err := exec.CommandContext(ctx, "sh", "-c", jdkScript, "jdk.sh", strconv.Itoa(major)).CombinedOutput()
+	cache, err := repositoryCache()
+	if err != nil {
+		return "", err
+	}
+	cached := filepath.Join(cache, fmt.Sprint("jdk", major)) // See scripts/setup-jdk8.sh.
+	out, err := exec.CommandContext(ctx, "sh", "-c", jdkScript, "jdk.sh", strconv.Itoa(major), cached).CombinedOutput()
 	text := strings.TrimSpace(string(out))
 	if err != nil {
 		return "", fmt.Errorf("%w: %s: %w", ErrNoRuntime, text, err)

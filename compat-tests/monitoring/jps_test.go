@@ -3,7 +3,6 @@ package monitoring
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -16,13 +15,10 @@ import (
 
 // TestJps_ListsAsJava: when started with the command line of Hadoop's scripts, gojn appears in jps exactly like the
 // Java JournalNode: while running, after a failed second start, and after exiting. The other JDK tools do not disturb
-// gojn. The test uses the tools in PATH, and those of the JDK 8 in GOJN_JDK8_HOME if that is set.
+// gojn. The test uses the tools in PATH, and those of JDK 8.
 func TestJps_ListsAsJava(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		jdks := []string{""}
-		if home := os.Getenv("GOJN_JDK8_HOME"); home != "" {
-			jdks = append(jdks, filepath.Join(home, "bin"))
-		}
+		jdks := []string{"", filepath.Join(must(hadoop.FindJDK(ctx, hadoop.JDK8))(t), "bin")}
 		tool := func(jdk, name string, args ...string) (string, error) {
 			out, err := exec.CommandContext(ctx, filepath.Join(jdk, name), args...).CombinedOutput()
 			return string(out), err

@@ -2,6 +2,9 @@ package security
 
 import (
 	"context"
+	"crypto/tls"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -69,18 +72,48 @@ func TestSecure_Failover(t *testing.T) {
 			site := harness.NewSite(t, ctx, c.release)
 			site.Journals = c.journals
 			harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: c.protection, Web: c.web})
-			p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
-			p.StartManualHA()
-			p.StartLoad(hacluster.GentlePause, p.Addresses()...)
-			p.AwaitOps(200)
-			must(p.DFSAdmin(ctx, "-rollEdits"))(t)
-			p.AwaitOps(100)
-			p.KillActive(func(dead, next *hadoop.NameNode) { must(p.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t) })
-			p.AwaitOps(100)
-			p.StopLoad()
-			p.CheckNothingLost()
+			failOverUnderLoad(hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{}))
 		})
 	}
+}
+
+func failOverUnderLoad(p *hacluster.Pair) {
+	p.StartManualHA()
+	p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+	p.AwaitOps(200)
+	must(p.DFSAdmin(p.Ctx, "-rollEdits"))(p.T)
+	p.AwaitOps(100)
+	p.KillActive(func(dead, next *hadoop.NameNode) { must(p.HAAdmin(p.Ctx, "-failover", dead.ID, next.ID))(p.T) })
+	p.AwaitOps(100)
+	p.StopLoad()
+	p.CheckNothingLost()
+}
+
+// TestSecure_FailoverOnJDK8: NameNodes on JDK 8 fail over with Kerberos, encrypted RPC, and JournalNodes that serve only HTTPS.
+func TestSecure_FailoverOnJDK8(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "2.7.7-jdk8 3.3.6-jdk8", Each: true}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		site.UseTLS(&tls.Config{InsecureSkipVerify: true})
+		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
+		dirs := []string{p.NameNodes[0].ConfDir(), p.NameNodes[1].ConfDir()}
+		for _, j := range p.Journals {
+			address := j.HTTP
+			j.HTTP = "https://" + address
+			check(t, j.Configure(p.PeerKeys().With(harness.SameRelease(site.Install), hadoop.Properties{
+				"dfs.http.policy": "HTTPS_ONLY", "dfs.journalnode.https-address": address, "dfs.journalnode.http-address": "127.0.0.1:0"})))
+			dirs = append(dirs, j.ConfDir())
+		}
+		stores := filepath.Join(must(hadoop.RepositoryRoot())(t), "internal", "config", "keystore", "testdata")
+		for name, text := range harness.SSLFiles(stores) {
+			for _, dir := range dirs {
+				check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+			}
+		}
+		failOverUnderLoad(p)
+		if log := p.NameNodes[1].FullLog(); !strings.Contains(log, "https://localhost") || !strings.Contains(log, "java = 1.8") {
+			t.Error("the NameNode has not read its edits over HTTPS, or not on JDK 8")
+		}
+	})
 }
 
 // TestSecure_ByAddress: NameNodes that name the JournalNodes by IP address can read their edits, also where /getJournal

@@ -27,7 +27,7 @@ const (
 )
 
 var releases = []release{
-	{Release: hadoop.Hadoop277, java: "2.7", more: []string{
+	{Release: hadoop.Hadoop277.OnJDK8(), java: "2.7", more: []string{
 		platform, vintage, junit4,
 		"org.mockito:mockito-all:1.8.5",
 		// No repository has the OSGi bundle of apacheds-jdbm1, so use the plain jar.
@@ -66,6 +66,9 @@ func (r release) artifacts() []string {
 // jvm returns the flags of the tests' JVM: those that the release always needs, plus those of Hadoop's own build
 // (extraJavaTestArgs in hadoop-project).
 func (r release) jvm() []string {
+	if r.JDK() == hadoop.JDK8 {
+		return nil
+	}
 	flags := append(r.JVM(), "-Dnet.bytebuddy.experimental=true")
 	for _, opened := range []string{"java.io", "java.lang", "java.lang.reflect", "java.math", "java.net", "java.text", "java.util",
 		"java.util.concurrent", "java.util.concurrent.atomic", "java.util.zip", "sun.security.util", "sun.security.x509"} {

@@ -76,7 +76,7 @@ func Run(t *testing.T, on Releases, run Scenario) {
 	t.Helper()
 	t.Parallel()
 	for _, release := range on.For(t) {
-		t.Run(release.Version, func(t *testing.T) {
+		t.Run(release.Name(), func(t *testing.T) {
 			t.Parallel()
 			ctx := Context(t)
 			run(t, ctx, NewSite(t, ctx, release))
@@ -107,7 +107,8 @@ func NewSite(t *testing.T, ctx context.Context, release hadoop.Release) *hadoop.
 	}
 	check(t, err)
 	awaitTurn()
-	if release.Version != hadoop.Hadoop324.Version { // Too few JVMs run 3.2.4 to justify a class archive.
+	// Too few JVMs run 3.2.4 to justify a class archive, and JDK 8 cannot archive an application's classes.
+	if release.Version != hadoop.Hadoop324.Version && release.JDK() != hadoop.JDK8 {
 		install = must(install.WithArchive(ctx))(t)
 	}
 	site, err := hadoop.NewSite(SiteDir(t), install)

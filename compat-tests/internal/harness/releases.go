@@ -10,7 +10,7 @@ import (
 )
 
 // Releases names the Hadoop releases that a test runs on, as versions separated by spaces. The word "all" stands for
-// [hadoop.Releases].
+// [hadoop.Releases]. A version with the suffix -jdk8 runs on that JDK.
 type Releases struct {
 	// CI applies by default, as in make compat, which downloads only 2.7.7 and 3.4.2. If it is empty, the test is skipped.
 	CI string
@@ -64,10 +64,13 @@ func parseReleases(t *testing.T, versions string) []hadoop.Release {
 	known := slices.Concat(hadoop.AllReleases(), hadoop.FirstOfEachLine(), []hadoop.Release{hadoop.Hadoop324})
 	var list []hadoop.Release
 	for version := range strings.FieldsSeq(versions) {
+		version, onJDK8 := strings.CutSuffix(version, "-jdk8")
 		i := slices.IndexFunc(known, func(r hadoop.Release) bool { return r.Version == version })
 		switch {
 		case version == "all":
 			list = append(list, hadoop.Releases()...)
+		case i >= 0 && onJDK8:
+			list = append(list, known[i].OnJDK8())
 		case i >= 0:
 			list = append(list, known[i])
 		default:

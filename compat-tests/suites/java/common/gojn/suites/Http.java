@@ -16,6 +16,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
+import org.apache.hadoop.io.IOUtils;
 import org.apache.hadoop.security.UserGroupInformation;
 import org.apache.hadoop.security.authentication.client.AuthenticatedURL;
 
@@ -50,8 +51,8 @@ final class Http {
       }
       try (InputStream in = connection.getInputStream()) {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        in.transferTo(body);
-        return body.toString(StandardCharsets.UTF_8);
+        IOUtils.copyBytes(in, body, 4096);
+        return body.toString(StandardCharsets.UTF_8.name());
       }
     } finally {
       connection.disconnect();

@@ -4,12 +4,14 @@ import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,20 +62,20 @@ final class NodeProcess {
     File dir = new File(Settings.dir(), "node-" + COUNT.incrementAndGet());
     File confDir = new File(dir, "conf");
     conf.write(confDir);
-    List<String> argv = new ArrayList<>(List.of("setpriv", "--pdeathsig", "KILL", "--"));
-    argv.addAll(Settings.control() ? control(confDir) : List.of(
+    List<String> argv = new ArrayList<>(Arrays.asList("setpriv", "--pdeathsig", "KILL", "--"));
+    argv.addAll(Settings.control() ? control(confDir) : Arrays.asList(
         Settings.required("node"), "--config", confDir.getPath()));
     // Earlier test methods leave journals in the default directory. Unless it is given the release, gojn assumes that
     // they come from Hadoop 2, which ignores per-nameservice directories, and refuses to start.
     if (!Settings.control() && VersionInfo.getVersion().startsWith("3.")) {
-      argv.addAll(List.of("-D", "gojn.compat.release=" + VersionInfo.getVersion()));
+      argv.addAll(Arrays.asList("-D", "gojn.compat.release=" + VersionInfo.getVersion()));
     }
     File log = new File(dir, "log");
     ProcessBuilder builder = new ProcessBuilder(argv).redirectError(ProcessBuilder.Redirect.appendTo(log));
     if (!Settings.control()) {
       builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log));
     }
-    builder.environment().keySet().retainAll(Set.of("PATH"));
+    builder.environment().keySet().retainAll(Arrays.asList("PATH"));
     String kerberos = System.getProperty("java.security.krb5.conf"); // a test's KDC sets it in the test's JVM only
     if (kerberos != null && !Settings.control()) {
       builder.environment().put("KRB5_CONFIG", kerberos);
@@ -150,7 +152,7 @@ final class NodeProcess {
   }
 
   private Stream<String> logged() throws IOException {
-    return new String(Files.readAllBytes(log.toPath()), StandardCharsets.UTF_8).lines();
+    return Stream.of(new String(Files.readAllBytes(log.toPath()), StandardCharsets.UTF_8).split("\n"));
   }
 
   /** Sends a query to ControlNode and returns the name-value pairs in its response. */
@@ -192,7 +194,16 @@ final class NodeProcess {
   }
 
   long pid() {
-    return process.pid();
+    try {
+      if (!System.getProperty("java.specification.version").equals("1.8")) {
+        return (Long) Process.class.getMethod("pid").invoke(process);
+      }
+      Field pid = process.getClass().getDeclaredField("pid");
+      pid.setAccessible(true);
+      return pid.getLong(process);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   /** Reports a problem for each node that exited without being stopped by a test. */
