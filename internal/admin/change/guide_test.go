@@ -179,3 +179,27 @@ func TestNew_ShortNames(t *testing.T) {
 		t.Errorf("lost: %v", c.Lost)
 	}
 }
+
+// TestPassesThrough: a list of a change has all nodes that stay, no foreign node, and at least one.
+func TestPassesThrough(t *testing.T) {
+	for _, c := range []struct{ from, to, list string }{{"123", "124", "13"}, {"123", "124", "125"}, {"1", "2", ""}, {"1", "2", "3"}} {
+		if change, _ := New(nodes(c.from), nodes(c.to), nil, nil); change.passesThrough(nodes(c.list)) {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+// TestSafeModeIsStuck: waiting does not help once only missing blocks are lacking, or after half an hour.
+func TestSafeModeIsStuck(t *testing.T) {
+	for s, want := range map[SafeMode]bool{
+		{Text: lacksBlocks, Elapsed: time.Minute, MissingBlocks: 3}:     false,
+		{Text: lacksBlocks, Elapsed: 2 * time.Minute, MissingBlocks: 3}: true,
+		{Text: lacksBlocks, Elapsed: 2 * time.Minute, MissingBlocks: 2}: false,
+		{Elapsed: 30 * time.Minute}:                                     false,
+		{Elapsed: 31 * time.Minute}:                                     true,
+	} {
+		if s.isStuck() != want {
+			t.Errorf("%+v: want %t", s, want)
+		}
+	}
+}
