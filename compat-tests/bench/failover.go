@@ -159,7 +159,8 @@ func (c *failoverCluster) failOver(ctx context.Context, size int64, planned bool
 		return nil, err
 	}
 	log := n.FullLog()[logged:]
-	recovering, recoveryErr := hadoop.TimeBetween(log, "Starting recovery process for unclosed journal segments", "Catching up to latest edits")
+	recovering, recoveryErr := hadoop.TimeBetween(log, "Starting recovery process for unclosed journal segments",
+		"Catching up to latest edits")
 	replaying, replayErr := hadoop.TimeBetween(log, "Catching up to latest edits", "Will take over writing edit logs")
 	v := values{downtime: micros(took) / 1000, recovery: micros(recovering) / 1000, replay: micros(replaying) / 1000,
 		reads: float64(readAfter-readBefore) / float64(3*size)}

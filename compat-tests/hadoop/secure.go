@@ -60,7 +60,8 @@ func (s *Site) joinRealm(ctx context.Context, r SecureRealm) error {
 	}
 	options := "-Djava.security.krb5.conf=" + r.Config
 	if s.Install == nil || s.Install.Release.jdk != JDK8 { // 2.7.7 needs these classes.
-		options += " --add-exports=java.security.jgss/sun.security.jgss=ALL-UNNAMED --add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED"
+		options += " --add-exports=java.security.jgss/sun.security.jgss=ALL-UNNAMED" +
+			" --add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED"
 	}
 	s.launcher.env = []string{"KRB5_CONFIG=" + r.Config, "KRB5CCNAME=FILE:" + r.superuserCache, "JAVA_TOOL_OPTIONS=" + options}
 	s.Realm = &r

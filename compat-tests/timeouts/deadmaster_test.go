@@ -130,7 +130,7 @@ func TestDeadMaster(t *testing.T) {
 
 		during := make(chan string)
 		go func() {
-			time.Sleep(5 * time.Second) // The nodes have finished the last calls by then, and fencing alone takes longer.
+			time.Sleep(5 * time.Second)            // The nodes have finished the last calls by then, and fencing alone takes longer.
 			out, _ := s.JournalNode(ctx, "status") // It exits with 1.
 			during <- out
 		}()

@@ -1,7 +1,7 @@
 // Package masters runs HDFS on four hosts with their own addresses, with Hadoop's default timeouts, so that a host can go silent.
 //
-// The masters m1 and m2 each run a NameNode, its ZKFC and a JournalNode, and m3 runs a JournalNode. The worker w1 runs ZooKeeper, a DataNode
-// and the clients. Fencing tries sshfence, which always fails because no host runs sshd, and then shell(/bin/true).
+// The masters m1 and m2 each run a NameNode, its ZKFC and a JournalNode, and m3 runs a JournalNode. The worker w1 runs ZooKeeper, a
+// DataNode and the clients. Fencing tries sshfence, which always fails because no host runs sshd, and then shell(/bin/true).
 package masters
 
 import (

@@ -49,7 +49,8 @@ func newNetwork(dir string, install *hadoop.Installation, names ...string) (_ *n
 		n.hosts = append(n.hosts, &Host{Name: name, network: n, number: i + 1})
 	}
 	n.lan = &Host{Name: "lan", network: n}
-	if err := errors.Join(n.writeNames(), os.WriteFile(filepath.Join(dir, "resolv.conf"), []byte("nameserver 127.0.0.1\n"), 0o644)); err != nil {
+	resolver := []byte("nameserver 127.0.0.1\n")
+	if err := errors.Join(n.writeNames(), os.WriteFile(filepath.Join(dir, "resolv.conf"), resolver, 0o644)); err != nil {
 		return nil, err
 	}
 	if _, err := n.lan.create(install); err != nil {

@@ -106,7 +106,8 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 	case diagnose.LostEdits:
 		return a.forLostEdits(f)
 	case diagnose.Diverged:
-		return a.askWhichLog("Which edit log is correct? A node may have missed a rollback, or the majority may have been reverted to a snapshot.")
+		return a.askWhichLog("Which edit log is correct? A node may have missed a rollback, " +
+			"or the majority may have been reverted to a snapshot.")
 	case diagnose.StandbyAhead:
 		return a.forStandbyAhead(f)
 	case diagnose.ActiveAhead:
