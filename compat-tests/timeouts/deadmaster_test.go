@@ -48,13 +48,16 @@ func (s *mastersSite) survives(what string, disturb func() error) {
 	must(s.writer.Await(s.ctx, time.Now()))(s.t)
 	waited, failures := must(s.writer.Await(s.ctx, began))(s.t), s.writer.Failures()[earlier:]
 	s.t.Logf("%s: the client has waited %v, and has had the errors %q", what, waited, failures)
-	isDocumented := func(text string) bool {
-		return waited > 20*time.Second && strings.Contains(text, "Unable to close file")
-	}
-	if strings.Contains(s.NameNodes[1].FullLog(), masters.TakesOver) || !s.NameNodes[0].Running() ||
-		len(slices.DeleteFunc(failures, isDocumented)) > 0 {
+	if strings.Contains(s.NameNodes[1].FullLog(), masters.TakesOver) || !s.NameNodes[0].Running() || hasUnexpected(failures, waited) {
 		s.t.Fatalf("%s has caused a failover or an error", what)
 	}
+}
+
+// hasUnexpected reports whether the client has had another error than the one that the manual names for a wait beyond its timeout.
+func hasUnexpected(failures []string, waited time.Duration) bool {
+	return slices.ContainsFunc(failures, func(text string) bool {
+		return waited <= 20*time.Second || !strings.Contains(text, "Unable to close file")
+	})
 }
 
 func (s *mastersSite) pause(length time.Duration, all ...*hadoop.Process) (err error) {
@@ -96,7 +99,7 @@ func TestDeadMaster(t *testing.T) {
 			for range 3 {
 				disk, err := slowdisk.Mount(t.TempDir())
 				if errors.Is(err, slowdisk.ErrUnsupported) {
-					t.Skip(err)
+					harness.SkipIfMissing(t, err)
 				}
 				check(t, err)
 				t.Cleanup(func() { check(t, disk.Close()) })
@@ -138,6 +141,9 @@ func TestDeadMaster(t *testing.T) {
 		status := <-during
 		check(t, err)
 		t.Logf("the death of a master on those disks: %+v, errors of the client: %q", outage, s.writer.Failures())
+		if hasUnexpected(s.writer.Failures(), outage.Wait) {
+			t.Error("the failover has caused an error in the client")
+		}
 		if !strings.Contains(status, "a failover may be under way") || !strings.Contains(status, "a-master-host-is-lost") {
 			t.Errorf("during the failover, status says:\n%s", status)
 		}
