@@ -22,6 +22,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -39,6 +40,7 @@ const (
 
 var (
 	only       = flag.String("only", "", "run only the mutants whose names match this `regexp`")
+	since      = flag.String("since", "", "run only the mutants of the files that have changed since this `commit`")
 	onlyTests  = flag.String("tests", "", "run only the tests whose names match this `regexp`, so that more mutants may be left")
 	maxTestCPU = flag.Duration("within", 0, "run only the tests that need at most this CPU `time`, so that more mutants may be left")
 	resume     = flag.Bool("resume", false, "believe the last run: try only the mutants that it has left or not reached")
@@ -70,6 +72,10 @@ func run() error {
 	if err != nil {
 		return err
 	}
+	changed, err := changedFiles(*since)
+	if err != nil {
+		return err
+	}
 	tmp, err := os.MkdirTemp("", "mutants")
 	if err != nil {
 		return err
@@ -81,7 +87,7 @@ func run() error {
 	}
 
 	for _, m := range all {
-		if last := rec.Outcomes[m.name]; chosen.MatchString(m.name) {
+		if last := rec.Outcomes[m.name]; chosen.MatchString(m.name) && changed(m.file.path) {
 			m.outcome, m.killer = pending, rec.Killers[m.name]
 			if last == killed && !m.listed || last == survived && m.listed {
 				m.outcome = last
@@ -97,6 +103,21 @@ func run() error {
 	err = report(os.Stdout, all, listed)
 	fmt.Printf("It took %v.\n", time.Since(began).Round(time.Second))
 	return err
+}
+
+// changedFiles returns a function that reports whether a file differs from the given commit. Without a commit, every file does.
+func changedFiles(commit string) (func(file string) bool, error) {
+	if commit == "" {
+		return func(string) bool { return true }, nil
+	}
+	git := exec.Command("git", "diff", "--name-only", "--no-renames", commit, "--")
+	git.Stderr = os.Stderr
+	out, err := git.Output()
+	if err != nil {
+		return nil, fmt.Errorf("listing the files that have changed since %s: %w", commit, err)
+	}
+	files := strings.Fields(string(out))
+	return func(file string) bool { return slices.Contains(files, file) }, nil
 }
 
 func readList(file string) (map[string]bool, error) {

@@ -26,6 +26,7 @@ type part struct {
 const (
 	quorum, syncer       = "jnserver/quorum", "jnserver/syncer"
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
+	restore              = "internal/admin/restore"
 	admin, status        = "internal/admin", "internal/admin/status"
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
 	change, restart      = "internal/admin/change", "internal/admin/restart"
@@ -43,8 +44,8 @@ const (
 // Every non-test Go file in these directories is mutated unless exempt.txt lists it, so that a new file or package cannot be
 // overlooked. That includes the subdirectories of trees, but not those of flatDirs.
 var (
-	trees = []string{journal, prealloc, "jnserver/extension", quorum, syncer, fsck, backup, diagnose, remedy, change, restart, authorize,
-		ldapgroups}
+	trees = []string{journal, prealloc, "jnserver/extension", quorum, syncer, fsck, backup, restore, diagnose, remedy, change, restart,
+		authorize, ldapgroups}
 	flatDirs = []string{storage, admin, security}
 )
 
@@ -66,7 +67,8 @@ var parts = []part{
 	{dir: restart, testedIn: []string{restart, diagnose, remedy}},
 	{dir: remedy, testedIn: []string{remedy}},
 	{dir: change, testedIn: []string{change}},
-	{dir: backup, testedIn: []string{backup, "internal/admin/restore"}},
+	{dir: backup, testedIn: []string{backup, restore}},
+	{dir: restore, testedIn: []string{restore}},
 	{dir: authorize, testedIn: []string{authorize, security}, statements: true, keepsCalls: true},
 	{dir: security, testedIn: []string{security, "internal/daemon"}, statements: true, keepsCalls: true},
 	{dir: ldapgroups, testedIn: []string{ldapgroups, security}, statements: true, keepsCalls: true},
