@@ -13,10 +13,11 @@ const stagesMakefile = `stage-%:
 	@echo $* >>.cache/ran
 	@[ $* != flaky ] || [ -e .cache/cured ]
 	@[ $* != skipping ] || echo '    --- SKIP: TestSomething (0.00s)'
+	@[ $* != two ] || printf '=== SKIP: topic TestOne\n    the release check runs this scenario on all its releases\n'
 `
 
 // TestReleaseCheck: the release check stops at the first stage that fails or skips a test, continues there on the same tree, and
-// starts again on any other tree.
+// starts again on any other tree. The soak goes on after a failure, and starts again only when it has passed.
 func TestReleaseCheck(t *testing.T) {
 	for _, program := range []string{"git", "make", "flock"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -38,12 +39,15 @@ func TestReleaseCheck(t *testing.T) {
 	const commit = "git add -A; git -c user.name=test -c user.email=test@example.com commit -q --allow-empty -m change"
 	for _, c := range []struct{ before, stages, ran, output string }{
 		{`git init -q; mkdir scripts .cache; cp "$SCRIPT" scripts; install /dev/null scripts/setup.sh; echo /.cache >.gitignore
-			echo "$STAGES" >Makefile; ` + commit, "one flaky two", "one flaky", "The stage flaky has failed"},
-		{"touch .cache/cured", "one flaky two", "flaky two", "has passed"},
-		{commit, "one flaky two", "", "has passed"}, // A release's commit is empty.
-		{"touch new", "one", "", "Commit or remove"},
-		{commit, "one skipping two", "one skipping", "it skipped a test"},
-		{":", "one skipping two", "skipping", "it skipped a test"},
+			echo "$STAGES" >Makefile; ` + commit, "release one flaky two", "one flaky", "The stage flaky has failed"},
+		{"touch .cache/cured", "release one flaky two", "flaky two", "has passed"},
+		{commit, "release one flaky two", "", "has passed"}, // A release's commit is empty.
+		{"touch new", "release one", "", "Commit or remove"},
+		{commit, "release one skipping two", "one skipping", "it skipped a test"},
+		{":", "release one skipping two", "skipping", "it skipped a test"},
+		{"rm .cache/cured", "soak one flaky two", "one flaky two", "These stages have failed: flaky"},
+		{"touch .cache/cured mended; " + commit, "soak one flaky two", "flaky", "has passed"},
+		{":", "soak one flaky two", "one flaky two", "has passed"},
 	} {
 		if out, err := shell(c.before + "; : >.cache/ran"); err != nil {
 			t.Fatalf("%v: %s", err, out)

@@ -59,7 +59,7 @@ configure() { # configure <directory>
     ha.zookeeper.quorum m1:2181 ha.zookeeper.session-timeout.ms 40000 ha.failover-controller.graceful-fence.rpc-timeout.ms 20000 \
     hadoop.http.filter.initializers org.apache.hadoop.security.AuthenticationFilterInitializer hadoop.http.authentication.type kerberos \
     hadoop.http.authentication.kerberos.principal HTTP/_HOST@EXAMPLE.COM hadoop.http.authentication.kerberos.keytab "$site/HTTP.keytab" \
-    ipc.client.connect.max.retries 1 >"$1/core-site.xml"
+    >"$1/core-site.xml"
   xml dfs.nameservices ns1 dfs.ha.namenodes.ns1 nn1,nn2 dfs.namenode.name.dir /data/name dfs.journalnode.edits.dir /data/journal \
     dfs.namenode.rpc-address.ns1.nn1 m1:8020 dfs.namenode.http-address.ns1.nn1 m1:9870 \
     dfs.namenode.rpc-address.ns1.nn2 m2:8020 dfs.namenode.http-address.ns1.nn2 m2:9870 \
@@ -73,7 +73,7 @@ configure() { # configure <directory>
     dfs.datanode.kerberos.principal dn/_HOST@EXAMPLE.COM dfs.datanode.keytab.file "$site/dn.keytab" dfs.datanode.data.dir /data/blocks \
     ignore.secure.ports.for.testing true dfs.cluster.administrators hdfs >"$1/hdfs-site.xml"
   if [ "$kind" = master ]; then
-    sed -i -E '/session-timeout|graceful-fence|max.retries|fencing.methods|log-roll/d' "$1"/*.xml
+    sed -i -E '/session-timeout|graceful-fence|fencing.methods|log-roll/d' "$1"/*.xml
     add_manual_keys all "$1"
   fi
   if [ "$kind" = simple ]; then

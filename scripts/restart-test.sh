@@ -32,7 +32,7 @@ make_realm() {
 
 configure() { # configure <simple or kerberos>
   # shellcheck disable=SC2016 # Hadoop expands the rule
-  xml fs.defaultFS hdfs://ns1 hadoop.security.authentication "$1" ipc.client.connect.max.retries 1 \
+  xml fs.defaultFS hdfs://ns1 hadoop.security.authentication "$1" \
     hadoop.security.auth_to_local 'RULE:[2:$1]([nj]n)s/.*/hdfs/ DEFAULT' \
     hadoop.http.filter.initializers org.apache.hadoop.security.AuthenticationFilterInitializer hadoop.http.authentication.type "$1" \
     hadoop.http.authentication.kerberos.principal HTTP/localhost@EXAMPLE.COM \

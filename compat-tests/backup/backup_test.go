@@ -15,6 +15,20 @@ import (
 	"gojn/compat-tests/internal/workload"
 )
 
+// Some tests save to the cluster that they back up, because a second cluster with HA would double their time.
+const (
+	// usedMarker is a directory that makes backup take its target for an existing one.
+	usedMarker = "/other/0000000001"
+	// defineSave defines a shell function that runs a backup command, and succeeds if the only problem is the target's place.
+	defineSave = `save() {
+			local out code=0
+			out=$("$@" --json) || code=$?
+			echo "$out"
+			test $code = 1 && grep -q savedUpTo <<<"$out" && tr -d ' \n' <<<"$out" | grep -q '"problems":."thebackupisnotsafe[^"]*"]'
+		}
+	`
+)
+
 // TestBackup_UndoDelete: on a mixed quorum, restoring to a time before rm -r -skipTrash and running the printed
 // commands brings the file back. The old backup cannot be continued afterwards.
 func TestBackup_UndoDelete(t *testing.T) {

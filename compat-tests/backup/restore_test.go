@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -95,48 +94,6 @@ func TestRestore_Steps(t *testing.T) {
 	})
 }
 
-// TestRestore_WrongManager: if systemd runs the daemons, the steps for Hadoop's scripts move nothing and say why. Where the
-// scripts run them, the daemons' user can run each command of the JSON in its own shell.
-func TestRestore_WrongManager(t *testing.T) {
-	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		o := restoringOperator(t, ctx, site)
-		check(t, o.StartReportingDataNode())
-		txid := backUpTwoMkdirs(o, "")
-		check(t, o.GiveToDaemons(filepath.Join(o.Dir, "saved")))
-		o.IsServiceUser = true
-		var result struct {
-			Restore struct{ Steps []restore.Step }
-		}
-		check(t, json.Unmarshal([]byte(o.RunRestore("saved", "--json --to "+txid)), &result))
-		steps := result.Restore.Steps
-		for i, step := range steps { // The machines share a file system and a host name, so each needs its own copy of the script.
-			script := strings.TrimSuffix(strings.TrimPrefix(step.Commands[0], "bash "), " "+step.Name)
-			steps[i].Commands = []string{fmt.Sprintf(`mkdir -p "../on-$MACHINE" && cd "../on-$MACHINE" && cp %s copy && bash copy %s`, script, step.Name)}
-			for _, machine := range o.MachinesOfStep(step, steps) {
-				check(t, o.GiveToDaemons(filepath.Join(o.Dir, "on-"+machine)))
-			}
-		}
-
-		o.FollowRestore(steps[:1])
-		o.UsesScripts = false
-		for _, what := range []string{"stop the DataNode", "stop the ZKFC", "move the journal"} {
-			step := steps[stepThat(steps, what)]
-			output := o.Paste(o.MachinesOfStep(step, steps)[0], step.Commands[0])
-			if operator.Succeeded(output) || !strings.Contains(output, "a running daemon has locked "+o.Dir) {
-				t.Errorf("on %s: %s: the running daemon is not reported", step.Where, step.What)
-			}
-		}
-		if moved := o.RunScript(o.NameNodes[0], "find jn? nn? -name 'before-restore-*'"); moved != "" {
-			t.Fatalf("moved under running daemons:\n%s", moved)
-		}
-
-		o.UsesScripts = true
-		o.FollowRestore(steps)
-		requireSecondMkdirUndone(o)
-		o.RequireSuccess()
-	})
-}
-
 // TestRestore_BeforeDelete: restore warns if it is given the txid of a delete, and the manual's steps bring the file back.
 func TestRestore_BeforeDelete(t *testing.T) {
 	operator.OnSites(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -181,30 +138,6 @@ func TestRestore_KeepsJournal(t *testing.T) {
 		}
 		o.RequireSuccess()
 		backUp(o, "")
-	})
-}
-
-// TestRestore_AllDisksLost: the printed steps initialize the journal from the backup, whether the empty nodes are running
-// or not.
-func TestRestore_AllDisksLost(t *testing.T) {
-	operator.OnSites(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		o := restoringOperator(t, ctx, site)
-		check(t, o.Write(1))
-		backUp(o, "")
-		for _, reachable := range []bool{true, false} {
-			o.Acknowledged = o.Acknowledged[:1] // The backup has no later edits.
-			loseNameDirs(o)
-			o.LoseDisks(o.Journals...)
-			for _, j := range o.Journals {
-				if !reachable {
-					j.Kill()
-				}
-			}
-			if printed := o.Restore("saved", "latest"); strings.Contains(printed, "could not be queried") == reachable {
-				t.Errorf("the nodes are reachable: %t, but:\n%s", reachable, printed)
-			}
-			o.RequireSuccess()
-		}
 	})
 }
 

@@ -353,14 +353,20 @@ func TestBackup_SecureTargets(t *testing.T) {
 }
 
 // TestBackup_Targets: without Kerberos, backup and restore support each way in which site files can name a destination
-// for Hadoop's client. WebHDFS and encryption zones without a KMS are refused. A backup to a write-only destination
-// fails, and an inaccessible backup is not reported as corrupt.
+// for Hadoop's client. The cluster's own namespace, WebHDFS and encryption zones without a KMS are refused. A backup to a
+// write-only destination fails, and an inaccessible backup is not reported as corrupt.
 func TestBackup_Targets(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		x := newTargets(t, ctx, site)
 		type keys = hadoop.Properties
 		since3 := site.Install.Release.Version != hadoop.Hadoop277.Version
 		x.usePair()
+		_, port, _ := strings.Cut(x.NameNodes[0].RPC, ":")
+		for _, url := range []string{"hdfs:///backup", "hdfs://localhost:" + port + "/backup", "hdfs://127.0.0.1:" + port + "/backup"} {
+			if code, out := x.run("", x.backup(harness.Binary(t))+" "+url); code != 1 || !strings.Contains(out, "or a path in another cluster") {
+				t.Errorf("%s is in the cluster's own namespace: exit code %d: %s", url, code, out)
+			}
+		}
 		nn2First := keys{"dfs.ha.namenodes.ns1": "nn2,nn1"}
 		x.compare(targetCase{name: "a standby first, which answers reads", url: "hdfs://ns1/", client: nn2First},
 			targetCase{name: "a nameservice with the default port", url: "hdfs://ns1:8020/", notEarlier: true},

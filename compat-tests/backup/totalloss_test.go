@@ -18,14 +18,14 @@ import (
 
 // TestBackup_AllIsLost: after all NameNodes and JournalNodes lose their disks, a backup made with --every 10s restores
 // every edit acknowledged more than 20 seconds earlier. The loss happens under load, after a failover, and with no roll
-// since then.
+// since then. A backup of Java JournalNodes does the same.
 func TestBackup_AllIsLost(t *testing.T) {
-	testLossOfAllDisks(t, harness.Releases{Long: "3.4.2"}, hadoop.Ours)
-}
-
-// TestBackup_AllIsLostWithJava: a backup of Java JournalNodes also restores a cluster that has lost all its disks.
-func TestBackup_AllIsLostWithJava(t *testing.T) {
-	testLossOfAllDisks(t, harness.Releases{Long: "2.7.7 3.4.2"}, hadoop.Java)
+	on := harness.Releases{Long: "2.7.7 3.4.2"}
+	on.For(t) // Skip the whole test, and not each subtest.
+	t.Parallel()
+	for _, kind := range harness.Variants(0, hadoop.Ours, hadoop.Java) {
+		t.Run(string(kind), func(t *testing.T) { testLossOfAllDisks(t, on, kind) })
+	}
 }
 
 func testLossOfAllDisks(t *testing.T, on harness.Releases, kind hadoop.Kind) {

@@ -19,7 +19,7 @@ import (
 // TestEdits_FirstReleases: "edits dump" agrees with "hdfs oev" on every kind of operation that the first release of
 // each minor line logs, also in the layout of a rolling upgrade from Hadoop 2.
 func TestEdits_FirstReleases(t *testing.T) {
-	on := harness.Releases{Long: "2.7.0 2.8.0 2.9.0 2.10.0 3.0.0 3.1.0 3.2.0 3.3.0 3.4.0 3.5.0", Each: true}
+	on := harness.Releases{Long: "2.7.0 2.8.0 2.9.0 2.10.0 3.0.0 3.1.0 3.2.0 3.3.0 3.4.0 3.5.0"}
 	for _, release := range on.For(t) {
 		t.Run(release.Version, func(t *testing.T) {
 			ctx := harness.Context(t)

@@ -81,7 +81,6 @@ func TestContinuity_OneLocalEditAhead(t *testing.T) {
 		check(t, o.ConfigureSingle(hadoop.Properties{
 			"dfs.namenode.edits.dir":          o.Writer.Directory() + "," + quorum,
 			"dfs.namenode.edits.dir.required": quorum,
-			"ipc.client.connect.max.retries":  "1",
 		}))
 		check(t, o.StartJournals(ctx))
 		check(t, o.Writer.Format(ctx))

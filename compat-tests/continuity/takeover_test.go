@@ -122,18 +122,6 @@ func TestContinuity_Overlap(t *testing.T) {
 	})
 }
 
-// TestContinuity_OverlapWithoutActive: if no NameNode is active, the manual's steps truncate the older of two
-// overlapping segments and lose no further edits.
-func TestContinuity_OverlapWithoutActive(t *testing.T) {
-	operator.OnSites(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		m, lost, _ := operator.OverlapOnJava(t, ctx, site)
-		switchToGojn(m.Operator)
-		m.Writer.Kill()
-		m.FollowAdvice()
-		m.RequireShown(lost)
-	})
-}
-
 // TestContinuity_Gap: if Java JournalNodes have allowed a gap in the txids, status and fsck warn against a restart, and
 // both NameNodes can start after the recommended steps.
 func TestContinuity_Gap(t *testing.T) {

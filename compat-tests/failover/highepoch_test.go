@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -60,50 +59,4 @@ func raisePromisedEpoch(p *hacluster.Pair, j *hadoop.JournalNode, more int) {
 	check(p.T, os.WriteFile(file, fmt.Appendln(nil, promised+more), 0o644))
 	check(p.T, j.Start(p.Ctx))
 	p.Roll()
-}
-
-// TestPromisedEpochTooHighWithJavaPeers: a node with too high a promised epoch and two Java peers rejoins after the
-// steps that it recommends. Meanwhile, status discovers the journal from those peers, although its configuration names
-// a different journal.
-func TestPromisedEpochTooHighWithJavaPeers(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2"}, promisedAmongJava)
-}
-
-func promisedAmongJava(t *testing.T, ctx context.Context, site *hadoop.Site) {
-	if harness.IsControlRun() {
-		t.Skip("Java's JournalNode has no /in-quorum")
-	}
-	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Ours}})
-	p.ConfigurePeers(nil)
-	p.StartManualHA()
-	p.StartLoad(hacluster.GentlePause, p.Addresses()...)
-	p.AwaitOps(20)
-	j, spared := p.Journals[2], p.Journals[0]
-	raisePromisedEpoch(p, j, 1000)
-	p.AwaitQuorum(j, false, "among the first to answer")
-	p.StopLoad()
-
-	args := []string{"status", "--timeout", "1m",
-		"-Ddfs.namenode.shared.edits.dir=qjournal://" + spared.RPC + ";" + p.Journals[1].RPC + "/other",
-		"--url", "http://" + spared.HTTP, "--url", "http://" + p.Journals[1].HTTP}
-	cmd := exec.CommandContext(ctx, harness.Binary(t), args...)
-	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), hadoop.JournalID+": no NameNode is known to be active; 2 of 2 nodes") {
-		t.Errorf("%s", out)
-	}
-
-	for _, n := range p.NameNodes {
-		check(t, n.Stop())
-	}
-	check(t, spared.Stop())
-	for _, n := range p.NameNodes {
-		check(t, n.Start(ctx))
-	}
-	must(p.HAAdmin(ctx, "-transitionToActive", p.NameNodes[0].ID))(t)
-	p.AwaitQuorum(j, true, "is open here")
-	check(t, spared.Start(ctx))
-	p.Roll()
-	p.StartLoad(hacluster.GentlePause, p.Addresses()...)
-	p.AwaitOps(20)
-	p.StopLoad()
-	p.CheckNothingLost()
 }

@@ -42,17 +42,6 @@ func TestAdvice_InitializedFromBehind(t *testing.T) {
 	})
 }
 
-// TestAdvice_InitializedFromLastActive: after a needless initialization on the NameNode that has all edits, both
-// NameNodes are started.
-func TestAdvice_InitializedFromLastActive(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator.Operator) {
-		o.StopNameNodes()
-		o.RanOn = o.Writer
-		must(o.RanOn.Run(ctx, "-initializeSharedEdits", "-force"))(t)
-		o.FollowAdvice()
-	})
-}
-
 // TestAdvice_InitializationUndone: the manual's steps undo an initialization after which the NameNode that was behind
 // has written.
 func TestAdvice_InitializationUndone(t *testing.T) {

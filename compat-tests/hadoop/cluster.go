@@ -127,8 +127,6 @@ func (s *Site) newCluster(journals []*JournalNode, service string, options Clust
 		"dfs.datanode.ipc.address":                             address[9],
 		"dfs.datanode.data.dir":                                filepath.Join(s.Dir, "dn", "data"),
 		"dfs.heartbeat.interval":                               "1",
-		"ipc.client.connect.max.retries":                       "1",
-		"ipc.client.connect.retry.interval":                    "200",
 		"hadoop.security.token.service.use_ip":                 "true",
 		"dfs.namenode.datanode.registration.ip-hostname-check": "false",
 	}
@@ -188,8 +186,6 @@ func (c *Cluster) haProperties() Properties {
 		// Use the longest timeout that ZooKeeper allows for its tickTime, so that a slow controller keeps its lock. A
 		// controller whose NameNode has died releases the lock voluntarily.
 		p["ha.zookeeper.session-timeout.ms"] = "10000"
-		p["ha.health-monitor.check-interval.ms"] = "500"
-		p["ha.health-monitor.connect-retry-interval.ms"] = "500"
 		for _, n := range c.AllNameNodes() {
 			p["dfs.ha.zkfc.port"+suffix+"."+n.ID] = portOf(n.zkfc)
 		}

@@ -34,10 +34,7 @@ func (s *Site) JournalWriter(
 	ctx context.Context, name string, journals []*JournalNode, files ...map[string]string,
 ) (*Interactive, error) {
 	conf := filepath.Join(s.Dir, name+"-conf")
-	properties := Properties{
-		"ipc.client.connect.max.retries": "1", "ipc.client.connect.retry.interval": "100",
-		"hadoop.tmp.dir": filepath.Join(s.Dir, "tmp"),
-	}
+	properties := Properties{"hadoop.tmp.dir": filepath.Join(s.Dir, "tmp")}
 	if err := properties.With(s.Realm.nameNodeConf()).write(conf); err != nil {
 		return nil, err
 	}

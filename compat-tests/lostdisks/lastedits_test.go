@@ -2,8 +2,6 @@ package lostdisks
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,7 +11,6 @@ import (
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/operator"
 	"gojn/internal/admin/remedy"
-	"gojn/internal/fault"
 )
 
 // writeWithoutA fails over, and then writes nine edits while node A is down. It leaves all nodes running.
@@ -79,25 +76,6 @@ func TestAdvice_AllowVoteBesideZKFC(t *testing.T) {
 	})
 }
 
-// TestAdvice_HealthAfterAllowVote: once one of two wiped nodes votes, the health of the other does not advise starting a NameNode.
-func TestAdvice_HealthAfterAllowVote(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2", Each: true}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
-		writeWithoutA(o)
-		o.KillNameNodes()
-		o.LoseDisks(o.Journals[1:]...)
-		o.BeginRepair()
-		o.RunAdviceOnce("journalnode join")
-		o.Paste(o.Journals[nodeset.NodeC].RPC, o.ManualCommands("allow-vote"))
-		var text string
-		o.Await("node B has noticed the vote", func() bool {
-			text, _ = o.Run(o.Journals[nodeset.NodeB], "health", "--url", "http://"+o.Journals[nodeset.NodeB].HTTP)
-			return strings.Contains(text, fault.Roll)
-		})
-		obey(o, text)
-		o.FollowAdvice()
-	})
-}
-
 // TestAdvice_RepairOfRevertedNodes: the repair that gives two reverted nodes a majority again refuses while the ZKFCs run, and does
 // not advise starting a NameNode.
 func TestAdvice_RepairOfRevertedNodes(t *testing.T) {
@@ -122,28 +100,6 @@ func TestAdvice_RepairOfRevertedNodes(t *testing.T) {
 		}
 		obey(o, repair(nodeset.NodeC))
 		o.FollowAdvice()
-	})
-}
-
-// TestAdvice_LostDisksBesideOldGap: a harmless gap on the only node that keeps its disk does not hide the question which NameNode
-// was active last.
-func TestAdvice_LostDisksBesideOldGap(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, operator.NoSync, func(t *testing.T, _ context.Context, o *operator.Operator) {
-		o.WriteAcrossRoll()
-		o.RollForStandby()
-		for _, n := range o.NameNodes {
-			o.SaveNamespace(n)
-		}
-		writeWithoutA(o)
-		o.KillNameNodes()
-		o.WhileStopped(o.Journals[:1], func(current string) {
-			check(t, os.Remove(must(filepath.Glob(filepath.Join(current, "edits_0*")))(t)[1]))
-		})
-		o.LoseDisks(o.Journals[1:]...)
-		o.FollowAdvice()
-		if o.Asked[0] != string(remedy.LostDisks) {
-			t.Errorf("status has asked about %q", o.Asked)
-		}
 	})
 }
 

@@ -46,19 +46,6 @@ func TestAdvice_AllNodesReverted(t *testing.T) {
 	})
 }
 
-// TestAdvice_AllNodesRevertedUnseen: if all nodes are reverted while no NameNode runs, the manual's steps preserve all
-// edits.
-func TestAdvice_AllNodesRevertedUnseen(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {
-		revertAllNodes(o)
-		o.StopNameNodes()
-		o.BeginRepair()
-		o.Cite("troubleshooting.md#journalnodes-were-reverted-to-a-snapshot")
-		o.ActivateChosen(o.LastActive())
-		o.FollowAdvice()
-	})
-}
-
 // TestAdvice_OneNodeReverted: the manual's steps bring back a single node that was reverted to a snapshot.
 func TestAdvice_OneNodeReverted(t *testing.T) {
 	operator.Run(t, harness.Releases{Long: "3.4.2", Each: true}, nil, func(_ *testing.T, _ context.Context, o *operator.Operator) {

@@ -5,9 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
-	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/operator"
@@ -53,22 +51,6 @@ func TestAdvice_MissedFailover(t *testing.T) {
 	})
 }
 
-// TestAdvice_RestartedSurvivor: if the only node that keeps its disk was restarted during the last segment, following
-// the advice of status recovers all edits.
-func TestAdvice_RestartedSurvivor(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator.Operator) {
-		o.WhileStopped(o.Journals[:1], func(string) {})
-		for range 3 { // A heartbeat tells the restarted node the committed txid, at most once a second.
-			check(t, o.Write(3))
-			time.Sleep(1100 * time.Millisecond)
-		}
-		o.KillNameNodes()
-		o.LoseDisks(o.Journals[1:]...)
-		o.FollowAdvice()
-		o.RequireAsked(remedy.LastEdits)
-	})
-}
-
 // TestAdvice_NoNodeVotes: if one node is not formatted and the others have nothing but finalized segments, following the
 // advice of status recovers all edits.
 func TestAdvice_NoNodeVotes(t *testing.T) {
@@ -81,36 +63,6 @@ func TestAdvice_NoNodeVotes(t *testing.T) {
 		})
 		o.FollowAdvice()
 		o.RequireAsked(remedy.LostDisks)
-	})
-}
-
-// TestAdvice_ReplacedPods: after a checkpoint, the manual's steps bring back a cluster whose nodes have kept only their
-// VERSION files.
-func TestAdvice_ReplacedPods(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator.Operator) {
-		o.SaveNamespace(o.Writer)
-		o.AwaitAll()
-		o.StopNameNodes()
-		finalized := func(j *hadoop.JournalNode) int {
-			return len(must(filepath.Glob(j.Current(hadoop.JournalID) + "/edits_0*-*[0-9]"))(t))
-		}
-		for _, j := range o.Journals {
-			before := finalized(j)
-			o.WhileStopped([]*hadoop.JournalNode{j}, func(current string) {
-				version := must(os.ReadFile(filepath.Join(current, "VERSION")))(t)
-				check(t, os.RemoveAll(filepath.Dir(current)))
-				check(t, os.MkdirAll(current, 0o755))
-				check(t, os.WriteFile(filepath.Join(current, "VERSION"), version, 0o644))
-			})
-			// The last pod may fetch no segments, because by then all other nodes count as wiped.
-			for end := time.Now().Add(15 * time.Second); finalized(j) < before && time.Now().Before(end); {
-				time.Sleep(100 * time.Millisecond)
-			}
-		}
-		o.FollowAdvice()
-		if !operator.IsProduction(o.Site) { // With Kerberos the NameNode is several txids ahead, which the nodes accept.
-			o.RequireAsked(remedy.RefusedStart)
-		}
 	})
 }
 

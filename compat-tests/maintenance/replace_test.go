@@ -17,22 +17,15 @@ import (
 // TestRollingReplacement: the commands in docs/operations.md replace three Java JournalNodes with gojn, and switch
 // back, under load. The active NameNode is killed while the second node is down. A gojn node then loses its disk and is
 // rebuilt. A graceful failover happens during the switch back. Apart from these failovers, the writer stays the same
-// and no operation fails.
+// and no operation fails. All releases but the last run with Kerberos.
 func TestRollingReplacement(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("it replaces Java's nodes by ours; there is nothing to control")
 	}
-	harness.Run(t, harness.Releases{Long: "all"}, rollingReplacement)
-}
-
-// TestRollingReplacement_Secure: the commands in docs/operations.md replace the nodes of a cluster with Kerberos. The
-// steps are those of TestRollingReplacement, with Kerberos authentication for HTTP as well.
-func TestRollingReplacement_Secure(t *testing.T) {
-	if harness.IsControlRun() {
-		t.Skip("it replaces Java's nodes by ours; there is nothing to control")
-	}
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		if site.Install.Release.Version != hadoop.Hadoop350.Version {
+			harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		}
 		rollingReplacement(t, ctx, site)
 	})
 }

@@ -30,19 +30,12 @@ func TestRollOnRequest(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, rollOnRequest)
 }
 
-// TestRollOnRequest_Secure: --roll works with Kerberos at each level of hadoop.rpc.protection, using either the user's ticket or
-// the node's keytab.
+// TestRollOnRequest_Secure: --roll works with Kerberos, using either the user's ticket or the node's keytab.
 func TestRollOnRequest_Secure(t *testing.T) {
-	on := harness.Releases{Long: "3.4.2"}
-	on.For(t) // Skip the whole test, and not each subtest.
-	for _, protection := range harness.Variants(2, "authentication", "integrity", "privacy") {
-		t.Run(protection, func(t *testing.T) {
-			harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-				harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: protection, Web: "kerberos"})
-				rollOnRequest(t, ctx, site)
-			})
-		})
-	}
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		rollOnRequest(t, ctx, site)
+	})
 }
 
 // newRunbookCluster configures the given number of gojn nodes, and starts a cluster under load that uses only

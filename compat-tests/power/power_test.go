@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/slowdisk"
 	"gojn/internal/testing/nodetest"
 )
@@ -78,11 +79,15 @@ func TestPowerCuts(t *testing.T) {
 			inParallel(t, fs.name+"/"+s.name, func(t *testing.T) { runPowerCuts(t, ours, fs, s, *maxCuts).wantNoFault(t) })
 		}
 	}
+	if harness.IsSoakRun() {
+		inParallel(t, "arm64", cutOnARM64)
+		inParallel(t, "Java", cutJava)
+		inParallel(t, "without one sync", cutWithoutOneSync)
+	}
 }
 
-// TestPowerCuts_ARM64: the arm64 binary loses nothing in a small sample of power cuts from each scenario.
-func TestPowerCuts_ARM64(t *testing.T) {
-	requireLong(t)
+// cutOnARM64 checks that the arm64 binary loses nothing in a small sample of power cuts from each scenario.
+func cutOnARM64(t *testing.T) {
 	qemu, err := exec.LookPath("qemu-aarch64-static")
 	checkPrerequisite(t, err)
 	ours := build(t, "GOARCH=arm64")
@@ -92,10 +97,9 @@ func TestPowerCuts_ARM64(t *testing.T) {
 	}
 }
 
-// TestPowerCuts_Java: in a power cut the Java JournalNode can lose promises, finalizations and accepted recoveries, but
+// cutJava is a control. In a power cut the Java JournalNode can lose promises, finalizations and accepted recoveries, but
 // loses no batch.
-func TestPowerCuts_Java(t *testing.T) {
-	requireLong(t)
+func cutJava(t *testing.T) {
 	java, err := hadoop.Provision(t.Context(), hadoop.Hadoop342)
 	checkPrerequisite(t, err)
 	java, err = java.WithArchive(t.Context())
@@ -106,10 +110,8 @@ func TestPowerCuts_Java(t *testing.T) {
 	}
 }
 
-// TestPowerCuts_WithoutOneSync: the simulated power cuts expose a build that does not sync the directory after renaming
-// a small file.
-func TestPowerCuts_WithoutOneSync(t *testing.T) {
-	requireLong(t)
+// cutWithoutOneSync is a control. The power cuts expose a build that does not sync the directory after renaming a small file.
+func cutWithoutOneSync(t *testing.T) {
 	source, err := filepath.Abs("../../storage/smallfile/replace.go")
 	nodetest.Must(t, err)
 	text, err := os.ReadFile(source)

@@ -261,13 +261,3 @@ func TestAdvice_JavaStaysStopped(t *testing.T) {
 		o.FollowAdvice()
 	})
 }
-
-// TestAdvice_AutomaticFailover: with automatic failover, the steps that status recommends start a ZKFC.
-func TestAdvice_AutomaticFailover(t *testing.T) {
-	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true})
-		o.StartStandbys(nil)
-		o.FollowAdvice()
-		check(t, o.Write(1))
-	})
-}

@@ -36,8 +36,26 @@ func (r Releases) For(t *testing.T) []hadoop.Release {
 	if r.Each {
 		return long
 	}
-	usual := slices.IndexFunc(long, func(r hadoop.Release) bool { return r.Version == hadoop.Hadoop342.Version })
-	return Variants(max(usual, 0), long...)
+	return Variants(usualRelease(long), long...)
+}
+
+// usualRelease returns the index of the release that the release check takes.
+func usualRelease(long []hadoop.Release) int {
+	return max(0, slices.IndexFunc(long, func(r hadoop.Release) bool { return r.Version == hadoop.Hadoop342.Version }))
+}
+
+// Others is like For, but with COMPAT_LONG=rest it leaves out the releases that the release check takes.
+func (r Releases) Others(t *testing.T) []hadoop.Release {
+	t.Helper()
+	list := r.For(t)
+	if !IsRestRun() {
+		return list
+	}
+	if r.Each || len(list) == 1 {
+		t.Skip("the release check runs this scenario on all its releases") // scripts/release-check.sh matches this text.
+	}
+	usual := usualRelease(list)
+	return slices.Delete(list, usual, usual+1)
 }
 
 // Variants returns all variants of a scenario in a soak run. Otherwise it returns only the one with the given index,
@@ -91,9 +109,11 @@ func OnlyLong(t *testing.T) {
 // IsLongRun reports whether every scenario should run. The release check sets COMPAT_LONG=1 for that.
 func IsLongRun() bool { return os.Getenv("COMPAT_LONG") != "" }
 
-// IsSoakRun reports whether this is a long run with every release, mix of nodes and Java control. Make soak sets COMPAT_LONG=all
-// for that.
-func IsSoakRun() bool { return os.Getenv("COMPAT_LONG") == "all" }
+// IsSoakRun reports whether this is a long run with every release, mix of nodes and Java control, as with COMPAT_LONG=all.
+func IsSoakRun() bool { return os.Getenv("COMPAT_LONG") == "all" || IsRestRun() }
+
+// IsRestRun reports whether this is a soak run that need not repeat the release check. Make soak sets COMPAT_LONG=rest for that.
+func IsRestRun() bool { return os.Getenv("COMPAT_LONG") == "rest" }
 
 // SameRelease returns the property that makes gojn imitate the installed release, for example in its directory
 // permissions. The Java JournalNode ignores it.

@@ -15,12 +15,13 @@ func TestReleasesOfEachRun(t *testing.T) {
 		{"", usual, "2.7.7"},
 		{"1", usual, "3.4.2"},
 		{"all", usual, "2.7.7 3.4.2 3.5.0 2.10.2"},
+		{"rest", usual, "2.7.7 3.5.0 2.10.2"},
 		{"1", Releases{Long: "2.10.2 3.5.0"}, "2.10.2"},
 		{"1", Releases{Long: "2.10.2-jdk8 3.4.2", Each: true}, "2.10.2-jdk8 3.4.2"},
 	} {
 		t.Setenv("COMPAT_LONG", c.long)
 		var got []string
-		for _, release := range c.on.For(t) {
+		for _, release := range c.on.Others(t) {
 			got = append(got, release.Name())
 		}
 		if strings.Join(got, " ") != c.want {

@@ -69,7 +69,7 @@ type incident struct {
 func Unstarted(t *testing.T, ctx context.Context, site *hadoop.Site, options hadoop.ClusterOptions) *Operator {
 	options.NameNodes = hadoop.Properties{
 		"dfs.namenode.num.extra.edits.retained": "0", "dfs.ha.log-roll.period": "-1", "dfs.journalnode.enable.sync": "true",
-		"dfs.journalnode.sync.interval": "1000", "ipc.client.connect.max.retries": "1", "dfs.qjournal.write-txns.timeout.ms": "10000",
+		"dfs.journalnode.sync.interval": "1000",
 	}.With(options.NameNodes)
 	return Of(hacluster.NewPair(t, ctx, site, PrepareSite(t, site, options)))
 }

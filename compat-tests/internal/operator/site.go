@@ -42,7 +42,7 @@ func OnSites(t *testing.T, on harness.Releases, s harness.Scenario) {
 	} else {
 		t.Parallel()
 	}
-	if !harness.IsLongRun() {
+	if !harness.IsLongRun() || harness.IsRestRun() {
 		return
 	}
 	t.Run("production", func(t *testing.T) {

@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // slowThreshold is the CPU time at or above which a test is considered slow.
@@ -92,17 +94,24 @@ func measure(tested []string, names *regexp.Regexp, bin string, rec *record) ([]
 			if mountingTests.MatchString(name) || !names.MatchString(name) {
 				continue
 			}
-			t := test{Dir: dir, Name: name, CPU: time.Minute}
-			if known, ok := rec.Slow[t.String()]; ok && names.String() == "" {
-				t = known
-			} else if err := t.measure(bin); err != nil {
-				return nil, errors.Join(err, rec.save())
-			}
-			if tests = append(tests, t); t.CPU >= slowThreshold {
-				rec.Slow[t.String()] = t
-			} else {
-				delete(rec.Slow, t.String())
-			}
+			tests = append(tests, test{Dir: dir, Name: name, CPU: time.Minute})
+		}
+	}
+	var measuring errgroup.Group
+	measuring.SetLimit(2 * max(1, *workers)) // Many tests mostly wait.
+	for i, t := range tests {
+		if known, ok := rec.Slow[t.String()]; ok && names.String() == "" {
+			tests[i] = known
+		} else {
+			measuring.Go(func() error { return tests[i].measure(bin) })
+		}
+	}
+	if err := measuring.Wait(); err != nil {
+		return nil, err
+	}
+	for _, t := range tests {
+		if delete(rec.Slow, t.String()); t.CPU >= slowThreshold {
+			rec.Slow[t.String()] = t
 		}
 	}
 	slices.SortFunc(tests, func(a, b test) int { return cmp.Compare(a.CPU, b.CPU) })
@@ -110,7 +119,7 @@ func measure(tested []string, names *regexp.Regexp, bin string, rec *record) ([]
 }
 
 func (t *test) measure(bin string) (err error) {
-	file := filepath.Join(bin, "reached")
+	file := testBinary(bin, t.Dir) + "." + t.Name
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
 		return err
 	}
