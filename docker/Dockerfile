@@ -1,4 +1,4 @@
-# The JournalNode image, without a shell or libc. `make docker-image` (scripts/docker-image.sh) creates rootfs.tar,
+# The JournalNode image, without a shell or libc. `make docker-image` (scripts/docker-rootfs.sh) creates rootfs.tar,
 # which contains the static binary and links to it, the licences, /etc/passwd, /etc/hadoop/conf/hdfs-site.xml and the
 # mount points for volumes. A tar archive preserves owners, modes and times with both the classic builder and BuildKit,
 # which makes the layer reproducible.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# setup-server.sh slapd|samba|carbon|nscd|disks|network|ansible installs the Debian packages of programs that the tests start
+# setup-server.sh slapd|samba|carbon|nscd|disks|network|ansible|kubernetes installs the Debian packages of programs that the tests start
 # themselves. It keeps their services from starting, both now and at boot. It does nothing if the packages are already
 # installed.
 set -euo pipefail
@@ -15,12 +15,16 @@ case ${1:-} in
   disks) packages=(e2fsprogs xfsprogs btrfs-progs qemu-user-static) ;;
   network) packages=(iproute2) ;;
   ansible) packages=(python3-venv openssh-client) ;;
+  kubernetes)
+    packages=(containerd runc containernetworking-plugins nftables iproute2 gcc libc6-dev openssl)
+    installed containerd || units+=(containerd)
+    ;;
   samba)
     packages=(samba samba-ad-dc samba-ad-provision ldb-tools)
     installed samba || units+=(smbd nmbd samba-ad-dc)
     installed winbind || units+=(winbind)
     ;;
-  *) echo "usage: $0 slapd|samba|carbon|nscd|disks|network|ansible" >&2 && exit 2 ;;
+  *) echo "usage: $0 slapd|samba|carbon|nscd|disks|network|ansible|kubernetes" >&2 && exit 2 ;;
 esac
 for package in "${packages[@]}"; do
   installed "$package" || missing+=("$package")

@@ -3,6 +3,8 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/restart"
 	"gojn/internal/admin/status"
+	"gojn/internal/base/javaerr"
 )
 
 func safeToRestartCommand() *cli.Command {
@@ -89,6 +92,9 @@ func safeToRestart(t *tool) error {
 		}
 		worst := list[0]
 		if worst.Safe || !t.Bool("wait") || time.Now().After(deadline) {
+			if !lastNote.IsZero() {
+				logInContainer(t, "the wait has ended: %s: %s", worst.Journal, worst.Reason)
+			}
 			result := map[string]any{"safe": worst.Safe, "journals": list}
 			return t.reportOutcome(worst.Safe, result, func() { printRestartVerdicts(t, list) })
 		}
@@ -102,10 +108,23 @@ func safeToRestart(t *tool) error {
 		if time.Since(lastNote) > 30*time.Second {
 			lastNote = time.Now()
 			t.notef("waiting: %s: %s", worst.Journal, worst.Reason)
+			logInContainer(t, "waiting: %s: %s", worst.Journal, worst.Reason)
 		}
 		if err := admin.Sleep(t.ctx, time.Second); err != nil {
 			return err
 		}
+	}
+}
+
+// logInContainer copies a note of a preStop hook into its container's log, because Kubernetes discards the hook's output. Only a process
+// that was started into a running container, or its first one, has no parent.
+func logInContainer(t *tool, format string, args ...any) {
+	if !t.Bool("self") || os.Getppid() != 0 || os.Getpid() == 1 {
+		return
+	}
+	if log, err := os.OpenFile("/proc/1/fd/2", os.O_WRONLY|os.O_APPEND, 0); err == nil {
+		fmt.Fprintln(log, "safe-to-restart: "+printable(javaerr.Plain(fmt.Sprintf(format, args...))))
+		_ = log.Close()
 	}
 }
 

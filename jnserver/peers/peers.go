@@ -130,6 +130,16 @@ func (p *Peers) OwnHosts(ctx context.Context) (hosts []string, certain bool) {
 	return slices.Compact(hosts), certain
 }
 
+// Lists reports whether a configured journal lists the node under exactly this name.
+func (p *Peers) Lists(node Peer) bool {
+	for _, q := range p.nodeLists {
+		if slices.Contains(q.nodes, node) {
+			return true
+		}
+	}
+	return false
+}
+
 // ConfirmOwnHosts is like OwnHosts, but queries the nodes if it cannot find this one. It returns no host if they all respond as other
 // nodes, as they do to a new node that no list has yet. Only the running node may call it.
 func (p *Peers) ConfirmOwnHosts(ctx context.Context) (hosts []string, certain bool) {

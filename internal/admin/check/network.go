@@ -44,7 +44,9 @@ func (c *checker) checkAddresses(ctx context.Context, s *subject, others *peers.
 		_ = l.Close()
 	}
 	names := daemon.OwnNames(ctx, c.settings, others)
-	if hosts, certain := others.OwnHosts(ctx); len(hosts) > 0 && !certain {
+	// A Kubernetes Service has an address that no machine has, so the node's own name counts too.
+	isNamed := others.Lists(peers.Peer{Host: c.settings.RPC.Address.Host, Port: c.settings.RPC.Address.Port})
+	if hosts, certain := others.OwnHosts(ctx); len(hosts) > 0 && !certain && !isNamed {
 		s.addf(Warning, "none of the configured JournalNodes (%s) matches this machine and port %d: "+
 			"correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, unless the node is new or you use NAT",
 			strings.Join(hosts, ", "), c.settings.RPC.Address.Port)

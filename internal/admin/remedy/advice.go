@@ -13,7 +13,7 @@
 //  6. While edits are in danger, the ZKFCs are stopped first, and only the answer to a Question makes a NameNode active.
 //
 // causes.go chooses the advice for each cause, lastedits.go for a journal that may lack its last edits, nodes.go for the faults of
-// single nodes, and unreachable.go for nodes that are down.
+// single nodes, unreachable.go for nodes that are down, and pods.go for nodes in Kubernetes.
 package remedy
 
 import (
@@ -92,6 +92,8 @@ const (
 	NotFetched      Section = "monitoring.md#journalsegmentsmissing"
 	HighPromise     Section = quorum.PromiseSection
 	Restore         Section = "restore.md#the-commands"
+	LostVolume      Section = "kubernetes.md#replace-a-lost-volume"
+	StoppedPod      Section = "kubernetes.md#run-a-command-while-a-node-is-stopped"
 	StatusCommand   Section = "commands.md#status"
 )
 

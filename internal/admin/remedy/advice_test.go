@@ -32,6 +32,8 @@ func factsOf(s admintest.Scenario) (diagnose.Diagnosis, Facts) {
 			facts.OthersError = errors.New("the journals could not be listed")
 		case "other-dirs":
 			facts.Dirs = map[string]string{"jn1:8485": "/jn/ns1", "jn2:8485": "/disk 2/ns1"}
+		case "in-pod":
+			facts.InPod = true
 		case "alias":
 			ip := []netip.AddrPort{netip.MustParseAddrPort("10.0.1.1:8485")}
 			facts.Resolved = map[string][]netip.AddrPort{"jn1:8485": ip, "alias:8485": ip}

@@ -25,6 +25,8 @@ type Facts struct {
 	Resolved map[string][]netip.AddrPort
 	// RollingUpgrade indicates whether the nameservice is in a rolling upgrade.
 	RollingUpgrade quorum.Verdict
+	// InPod is set if the command runs in a Kubernetes pod.
+	InPod bool
 }
 
 // An adviser builds the advice for one journal. Its methods return empty advice if a later finding has to be resolved first.

@@ -158,6 +158,9 @@ func checkPreconditions(d diagnose.Diagnosis, facts Facts, advice Advice) string
 // checkQuestion checks rule 2, and that each fault gets some advice.
 func checkQuestion(d diagnose.Diagnosis, advice Advice) string {
 	printed := strings.Join(advice.Lines(), "\n")
+	if advice.Question != nil && advice.Question.Section == StoppedPod { // It quotes the command that the manual's steps need.
+		printed = regexp.MustCompile(`'.*'`).ReplaceAllString(printed, "")
+	}
 	switch {
 	case d.OK() != (printed == ""):
 		return "there must be advice exactly if there is a fault"

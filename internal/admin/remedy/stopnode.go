@@ -18,18 +18,22 @@ import (
 // editsDirPlaceholder stands for the edits directory of a node that has not reported it.
 const editsDirPlaceholder = "EDITS_DIR"
 
-// NeedsDirs reports whether the steps have a placeholder that Facts.Dirs could fill.
-func (a Advice) NeedsDirs() bool { return slices.ContainsFunc(a.Next, hasPlaceholder) }
+// NeedsDirs reports whether the advice has a placeholder that Facts.Dirs could fill.
+func (a Advice) NeedsDirs() bool {
+	return slices.ContainsFunc(a.Next, hasPlaceholder) || a.Question != nil && strings.Contains(a.Question.Text, editsDirPlaceholder)
+}
 
 // onNodes returns the steps that apply a remedy to the nodes.
 func (a adviser) onNodes(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 	if remedy("").Stopped {
 		return a.whileStopped(nodes, remedy)
 	}
-	return Advice{Next: a.groupByHosts(nodes, "", func(n diagnose.Node) []Step {
+	forPods, nodes := a.describePods(nodes, remedy)
+	steps := a.groupByHosts(nodes, "", func(n diagnose.Node) []Step {
 		r := remedy(a.dirOn(n))
 		return []Step{explainPlaceholder(Step{Command: r.Command, Note: r.Note})}
-	})}
+	})
+	return Advice{Next: append(steps, forPods...)}
 }
 
 // whileStopped returns the steps that stop each node, apply the remedy and start the node again. It is the only
@@ -48,6 +52,9 @@ func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
 		neededBy, _ := a.checkStop(n)
 		return len(neededBy) > 0
 	})
+	if i := slices.IndexFunc(spare, a.isPod); i >= 0 {
+		return a.askToStopPod(spare[i], remedy)
+	}
 	if len(spare) > 0 {
 		// A repair queries the other nodes, so stop only one node at a time, even if there is no writer.
 		steps := a.groupByHosts(spare, ", one at a time", func(n diagnose.Node) []Step { return a.stopAndApply(n, remedy) })

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -109,6 +110,7 @@ func examineAllJournals(ctx context.Context, c *admin.Cluster, known []diagnose.
 // advise adds the facts of one journal to the shared ones, and returns the advice.
 func advise(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis, facts remedy.Facts) remedy.Advice {
 	facts.Others = slices.DeleteFunc(slices.Clone(facts.Others), func(other diagnose.Diagnosis) bool { return other.Journal == d.Journal })
+	facts.InPod = os.Getenv("KUBERNETES_SERVICE_HOST") != ""
 	if len(d.Causes) > 0 { // Advice for the faults of single nodes never stops a NameNode, so it does not need this query.
 		facts.RollingUpgrade = c.InRollingUpgrade(ctx, d.NameNodes)
 	}

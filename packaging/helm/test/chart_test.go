@@ -34,7 +34,7 @@ func TestDefaults(t *testing.T) {
 	t.Parallel()
 	o, other := render(t), decode(t, must(template(t, strings.Repeat("n", 47)))(t))
 	own := func(selector map[string]string) bool {
-		return selects(selector, podOf(&o.set, 0).Labels) && !selects(selector, podOf(&other.set, 0).Labels)
+		return selects(selector, o.set.Spec.Template.Labels) && !selects(selector, other.set.Spec.Template.Labels)
 	}
 	pod, hook, budget := o.set.Spec.Template.Spec, o.container().Lifecycle.PreStop.Exec.Command, o.budget.Spec
 	wait := must(time.ParseDuration(hook[len(hook)-1]))(t)

@@ -1,64 +1,107 @@
 package test
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
-	"maps"
-	"reflect"
-	"slices"
+	"os"
+	"os/exec"
+	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
 )
 
-// A cluster simulates Kubernetes. It makes progress only during calls to its until method, on the test's goroutine.
+const (
+	// controlHost is the address of the host on which the tests and the writer run.
+	controlHost = "192.0.2.100"
+	// insideVariable is set only in a test process that runs on that host.
+	insideVariable = "GOJN_CONTROL_HOST"
+	// quickSync shortens the sync interval, so that nodes fetch missing segments before a test times out. Tests also use it
+	// as a configuration change that triggers a rollout.
+	quickSync = "hdfsSite: {dfs.journalnode.sync.interval: 500}\n"
+)
+
+// A cluster is a Kubernetes cluster, as seen by an operator whose shell is in the scratch directory.
 type cluster struct {
-	t       *testing.T
-	site    *hadoop.Site
-	network *network
-	writer  *writer
-
-	*objects
-	secrets map[string]map[string]string
-	claims  map[string]string // maps a claim to its volume; "" is the claim's original volume
-	pods    map[string]*pod
-	pending string // the name of a pod that cannot be scheduled
-	control func() // creates and deletes pods
-
-	unready      bool // makes all readiness probes fail
-	unreadyFirst bool // makes a rollout delete all unready pods first, as Kubernetes 1.37 does
+	t      *testing.T
+	site   *hadoop.Site
+	writer *writer
+	blocks map[string]string // the manual's
 }
 
+var buildImage = sync.OnceValue(func() error {
+	_, err := output("bash", "-ec", `cd "$0"; CGO_ENABLED=0 go build -trimpath -buildvcs=false -o "$1" ./cmd/journalnode
+		scripts/docker-rootfs.sh "$1/journalnode" "$1/rootfs.tar"`, repository, scratch)
+	return err
+})
+
+// onCluster starts a cluster with so many nodes, and runs the test again on its control host. It returns the cluster there, and nil here.
+// The tests run one at a time, because a cluster keeps two cores busy.
+func onCluster(t *testing.T, release hadoop.Release, nodes int) *cluster {
+	install, err := hadoop.Provision(t.Context(), release)
+	if errors.Is(err, hadoop.ErrNoRuntime) {
+		skipOrFail(t, err)
+	}
+	check(t, err)
+	if os.Getenv(insideVariable) != "" {
+		return newCluster(t, install)
+	}
+	requirePrograms(t, "helm", "kubectl", "kubelet", "kube-apiserver", "etcd", "coredns", "containerd", "runc", "nft", "ip", "cc", "openssl",
+		"/usr/lib/cni/ptp")
+	if _, err := output("unshare", "--net", "--mount", "--cgroup", "test", "-w", "/sys/fs/cgroup/memory/tasks"); err != nil {
+		skipOrFail(t, fmt.Errorf("the cluster needs root and cgroup v1: %w", err))
+	}
+	check(t, buildImage())
+	dir := must(os.MkdirTemp(scratch, "cluster"))(t)
+	cmd := exec.Command("./cluster.sh", "run", manualImage(t), scratch+"/rootfs.tar", "env", insideVariable+"=1", "TMPDIR="+dir)
+	for _, name := range []string{"COMPAT", "JAVA_HOME", "GOJN_HADOOP_CACHE"} {
+		cmd.Args = append(cmd.Args, name+"="+os.Getenv(name))
+	}
+	cmd.Args = append(cmd.Args, os.Args[0], "-test.v", "-test.timeout=20m", "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(os.Environ(), "KUBE="+dir, fmt.Sprint("NODES=", nodes))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM} // The script then removes the cluster.
+	out, err := cmd.CombinedOutput()
+	t.Logf("\n%s", regexp.MustCompile(`(?m)^ *(===|--- PASS|PASS).*\n`).ReplaceAll(out, nil))
+	if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()) {
+		t.Fatalf("the test did not pass on the control host: %v\n%s", err, hadoop.KeepLogs(t.Name(), dir))
+	}
+	return nil
+}
+
+// manualImage returns the image that the manual's examples name.
+func manualImage(t *testing.T) string { return render(t).container().Image }
+
 func newCluster(t *testing.T, install *hadoop.Installation) *cluster {
-	syscall.Umask(0o022)
-	c := &cluster{t: t, site: must(hadoop.NewSite(scratch, install))(t), network: newNetwork(t), objects: &objects{},
-		secrets: map[string]map[string]string{}, claims: map[string]string{}, pods: map[string]*pod{}}
-	c.control = c.reconcileStatefulSet
+	c := &cluster{t: t, site: must(hadoop.NewSite(scratch, install))(t), blocks: manualBlocks(t)}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Log(strings.Join(c.site.Logs(12), "\n"))
-			t.Log(hadoop.KeepLogs(t.Name(), c.site.Dir))
+			state, _ := output("bash", "-c", `kubectl -n hdfs get pods,pvc -o wide; kubectl -n hdfs get events | tail -n 20
+				kubectl -n hdfs get pods -o name | xargs -n 1 timeout 10 kubectl -n hdfs logs --prefix --tail 12`)
+			t.Log(state, strings.Join(c.site.Logs(6), "\n"), hadoop.KeepLogs(t.Name(), c.site.Dir))
 		}
 		c.site.Close()
 	})
+	check(t, os.Symlink(repository+"/packaging", scratch+"/packaging"))
+	c.values("")
 	return c
 }
 
-// until runs the cluster until done returns true. It fails the test on a timeout or if the writer fails first.
+// values writes the manual's site.yaml with the writer's release and further values.
+func (c *cluster) values(more string) {
+	site := strings.Replace(c.blocks["site.yaml"], `"3.4"`, `"`+c.site.Install.Release.Version+`"`, 1)
+	nodetest.WriteFile(c.t, scratch+"/site.yaml", site+more)
+}
+
+// until waits until done returns true. It fails the test on a timeout or if the writer fails first.
 func (c *cluster) until(what string, done func() bool) {
 	c.t.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		for _, p := range c.pods {
-			p.step()
-		}
-		c.control()
-		c.network.route(c.services, c.pods)
-		c.writer.rollIfStalled(c.all(func(p *pod) bool { return p.started && !p.stopping }))
+	for deadline := time.Now().Add(6 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		lost := c.writer.writeErr()
 		if done() {
 			return
@@ -69,88 +112,80 @@ func (c *cluster) until(what string, done func() bool) {
 	}
 }
 
-func (c *cluster) all(is func(*pod) bool) bool {
-	return !slices.ContainsFunc(slices.Collect(maps.Values(c.pods)), func(p *pod) bool { return !is(p) })
-}
-
-// apply installs or upgrades to o, and waits for the rollout to finish.
-func (c *cluster) apply(o *objects) {
+// try runs a script, in which k stands for kubectl in the chart's namespace. It returns the output.
+func (c *cluster) try(script string) (string, error) {
 	c.t.Helper()
-	c.objects = o
-	c.until("all pods are new and ready", c.rolledOut)
-}
-
-func (c *cluster) rolledOut() bool {
-	return len(c.pods) == int(*c.set.Spec.Replicas) && c.all(func(p *pod) bool { return p.available() && c.isUpToDate(p) })
-}
-
-func (c *cluster) isUpToDate(p *pod) bool {
-	want := podOf(&c.set, 0)
-	return maps.Equal(p.Annotations, want.Annotations) && reflect.DeepEqual(p.Spec.Containers, want.Spec.Containers)
-}
-
-// reconcileStatefulSet simulates the StatefulSet controller, which creates pods in ascending order and replaces them in
-// descending order.
-func (c *cluster) reconcileStatefulSet() {
-	if c.set.Name == "" {
-		return
-	}
-	var pods []*pod
-	for i := range int(*c.set.Spec.Replicas) {
-		want := podOf(&c.set, i)
-		if want.Name == c.pending {
-			continue
-		}
-		if c.pods[want.Name] == nil {
-			c.start(want)
-		}
-		pods = append(pods, c.pods[want.Name])
-		if c.set.Spec.PodManagementPolicy != appsv1.ParallelPodManagement && !c.pods[want.Name].available() {
-			return
-		}
-	}
-	if c.set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
-		return
-	}
-	if c.unreadyFirst && !c.all((*pod).available) { // see updateStatefulSetAfterInvariantEstablished in Kubernetes
-		for _, p := range pods {
-			if !p.available() && !c.isUpToDate(p) {
-				p.delete()
-			}
-		}
-		return
-	}
-	for _, p := range slices.Backward(pods) {
-		if !c.isUpToDate(p) {
-			p.delete()
-		}
-		if !p.available() {
-			return
-		}
-	}
-}
-
-func podOf(set *appsv1.StatefulSet, ordinal int) *corev1.Pod {
-	from := set.Spec.Template.DeepCopy()
-	p := &corev1.Pod{ObjectMeta: from.ObjectMeta, Spec: from.Spec}
-	p.Name, p.Spec.Subdomain = fmt.Sprint(set.Name, "-", ordinal), set.Spec.ServiceName
-	p.Labels[appsv1.StatefulSetPodNameLabel] = p.Name
-	for _, claim := range set.Spec.VolumeClaimTemplates {
-		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: claim.Name,
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name + "-" + p.Name}})
-	}
-	return p
-}
-
-// wait runs the cluster until p exits, and returns p's output.
-func (c *cluster) wait(p *hadoop.Process) (string, error) {
-	c.t.Helper()
-	c.until(p.Name+" has ended", func() bool { return !p.Running() })
+	p := must(c.site.Shell("script", scratch, `k() { kubectl -n hdfs "$@"; }`+"\n"+script))(c.t)
+	c.until("this has ended: "+script, func() bool { return !p.Running() })
 	return p.Result(c.t.Context())
 }
 
-// command runs a journalnode subcommand in the named pod.
-func (c *cluster) command(pod string, args ...string) (string, error) {
+func (c *cluster) do(script string) string {
 	c.t.Helper()
-	return c.wait(c.pods[pod].exec(args[0], append([]string{"/journalnode"}, args...)))
+	return must(c.try(script))(c.t)
+}
+
+// await repeats a command until it succeeds.
+func (c *cluster) await(command string) {
+	c.t.Helper()
+	c.do("until " + command + "; do sleep 1; done")
+}
+
+// refused requires a script to fail with the given text.
+func (c *cluster) refused(script, want string) {
+	c.t.Helper()
+	if out, err := c.try(script); err == nil || !strings.Contains(out, want) {
+		c.t.Fatalf("want a refusal with %q:\n%s", want, out)
+	}
+}
+
+// run runs a block of the manual after some assignments.
+func (c *cluster) run(block string, assignments ...string) string {
+	c.t.Helper()
+	began := time.Now()
+	out := c.do(strings.Join(assignments, "\n") + "\n" + cmp.Or(c.blocks[block], "exit 1\n") + "test $? = 0") // set -e ignores the left of &&.
+	c.t.Logf("%s took %v", block, time.Since(began).Round(time.Second))
+	return out
+}
+
+// field returns a field of a pod, as a JSONPath names it.
+func (c *cluster) field(pod, path string) string {
+	c.t.Helper()
+	return c.do("k get pod " + pod + " -o 'jsonpath={" + path + "}'")
+}
+
+// replaces requires a step to replace exactly the given pods of the chart, and waits until all pods are ready.
+func (c *cluster) replaces(pods string, step func()) {
+	c.t.Helper()
+	const list = `k get pods -l app.kubernetes.io/instance=gojn -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.uid}{"\n"}{end}'`
+	c.do(list + " >before")
+	step()
+	c.awaitReady()
+	if got := strings.TrimSpace(c.do(list + " | { grep -vxFf before || true; } | cut -d ' ' -f 1 | xargs")); got != pods {
+		c.t.Fatalf("the new pods are %q, want %q", got, pods)
+	}
+}
+
+// awaitReady waits until the chart's pods are up to date and ready, and none is being deleted.
+func (c *cluster) awaitReady() {
+	c.t.Helper()
+	c.await(`k get statefulset gojn -o 'jsonpath={.spec.replicas} {.status.updatedReplicas} {.status.readyReplicas}' |
+		grep -Ex '(.) \1 \1' && ! k get pods | grep Terminating`)
+}
+
+// crash replaces a pod without waiting for its preStop hook. The new pod receives no edits until the caller clears holdRolls.
+func (c *cluster) crash(pod string) {
+	c.t.Helper()
+	c.writer.holdRolls.Store(true)
+	c.writer.awaitProgress()
+	c.do("k delete pod --grace-period 1 " + pod)
+	c.await("k exec " + pod + " -- /journalnode health --journals")
+	c.writer.awaitProgress()
+}
+
+// deleteNeeded deletes a pod that the writer needs for its quorum, and returns once the pod's log says why its hook waits.
+func (c *cluster) deleteNeeded(pod string) {
+	c.t.Helper()
+	c.do("k delete pod --wait=false " + pod)
+	c.await("k logs " + pod + " | grep 'safe-to-restart: waiting: ns1: the active NameNode would abort'")
 }

@@ -1,83 +1,78 @@
 package test
 
 import (
-	"strconv"
+	"fmt"
 	"strings"
 	"testing"
 
 	"gojn/compat-tests/hadoop"
 )
 
-// crash kills a pod without running its preStop hook, and waits for the replacement. The new pod receives no edits
-// until the caller clears holdRolls.
-func (c *cluster) crash(name string) {
-	c.writer.holdRolls = true
-	c.writer.awaitProgress()
-	c.pods[name].kill()
-	c.until(name+" is back", func() bool { return c.pods[name].started })
-	c.writer.awaitProgress()
-}
-
-// deleteNeeded deletes a pod that the writer needs for its quorum, and returns once the preStop hook is waiting.
-func (c *cluster) deleteNeeded(name string) *pod {
-	c.t.Helper()
-	p := c.pods[name]
-	p.delete()
-	c.until("the hook waits", func() bool { return strings.Contains(p.hook.FullLog(), "waiting: ns1: ") })
-	return p
-}
-
-// TestDisruptions: a deleted pod keeps serving while the writer needs it, unless the Helm release is uninstalled. After
-// a reinstall, all pods start together with their edits intact.
+// TestDisruptions: a deleted pod keeps serving while the writer needs it, and its log says so. The manual's steps repair a node that
+// must be stopped for that, and replace a lost host. A namespace whose NameNodes have stopped can be deleted.
 func TestDisruptions(t *testing.T) {
-	c := isolated(t, hadoop.Hadoop342)
+	c := onCluster(t, hadoop.Hadoop342, 4)
 	if c == nil {
 		return
 	}
-	c.apply(c.render(quickSync))
+	c.values(quickSync)
+	c.run("install")
 	w := c.startWriter()
-	c.crash("gojn-2")
-	p := c.deleteNeeded("gojn-0")
-	w.idle()
-	w.awaitProgress()
-	checkAll(t, map[string]bool{"the pod still runs": !p.stopping, "the restarted one is not ready": !c.pods["gojn-2"].ready})
-	w.holdRolls = false
-	c.until("the pod is replaced", c.rolledOut)
+	c.replaces("gojn-0 gojn-2", func() {
+		c.crash("gojn-2")
+		c.deleteNeeded("gojn-0")
+		w.idle()
+		w.awaitProgress()
+		c.refused(`kubectl create --raw '/api/v1/namespaces/hdfs/pods/gojn-1/eviction?dryRun=All' -f - \
+			<<<'{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "gojn-1"}}'`, "disruption budget")
+		w.holdRolls.Store(false)
+		c.await("k get pod gojn-0 | grep Running")
+	})
 
+	volume := strings.Split(c.do("k get pvc data-gojn-1 -o 'jsonpath={.spec.volumeName}'"), "-")
+	c.do(fmt.Sprintf("echo damaged >$KUBE/%s/lib/volumes/%s/journal/ns1/current/last-promised-epoch", volume[0], volume[1]))
 	c.crash("gojn-1")
-	w.stop()
-	c.services = c.services[:2]
-	if out, err := c.command("gojn-0", "safe-to-restart", "--self"); err == nil {
-		t.Errorf("only the names of other nodes are gone: %s", out)
-	}
-	c.objects = &objects{}
-	for _, p := range c.pods {
-		p.delete()
-	}
-	c.until("all pods are gone", func() bool { return len(c.pods) == 0 })
-
-	c.apply(c.render(quickSync))
-	w.takeOver()
+	w.holdRolls.Store(false)
+	const repair = "journalnode fsck --repair /data/journal/ns1"
+	c.refused("k exec gojn-0 -- /journalnode status", "gojn-1 must be stopped for '"+repair+"'")
+	checkAll(t, map[string]bool{"the manual shows that repair": strings.Contains(c.blocks["stopped"], repair)})
+	c.replaces("gojn-1", func() { t.Log(c.run("stopped")) })
 	w.verify()
+
+	c.replaces("gojn-1", func() {
+		host := c.field("gojn-1", ".spec.nodeName")
+		c.do("touch $KUBE/" + host + "/off")
+		c.await("k exec gojn-0 -- /journalnode status --timeout 2s | grep 'describe pod gojn-1.*replace-a-lost-volume'")
+		c.run("lost-host", "MACHINE="+host)
+		c.run("volume")
+	})
+	w.verify()
+
+	w.stop()
+	c.do("kubectl delete namespace hdfs --timeout 330s")
 }
 
-// TestPodStopsAfterMaxWait: after maxWaitSeconds, a deleted pod shuts down cleanly even if the writer needs it. The writer
-// fails, but no acknowledged edit is lost.
-func TestPodStopsAfterMaxWait(t *testing.T) {
-	skipUnlessLong(t)
-	c := isolated(t, hadoop.Hadoop342)
+// TestGuards: the readiness probe protects a rollout even without the preStop hook. With neither, the writer loses its quorum, as it does
+// when the hook gives up after maxWaitSeconds. No acknowledged edit is lost.
+func TestGuards(t *testing.T) {
+	c := onCluster(t, hadoop.Hadoop277, 3)
 	if c == nil {
 		return
 	}
-	c.apply(c.render("maxWaitSeconds: 1"))
+	c.values(quickSync + "maxWaitSeconds: 1")
+	c.run("install")
 	w := c.startWriter()
 	c.crash("gojn-2")
-	p := c.pods["gojn-0"]
-	p.delete()
-	c.awaitLostQuorum()
-	checkAll(t, map[string]bool{"the hook said no": must(p.hook.ExitCode(t.Context()))(t) == 1, "SIGTERM ended the node": must(p.node.ExitCode(t.Context()))(t) == 143})
-	c.writer = nil
-	c.until("the pods are ready", c.rolledOut)
-	w.do("open")
-	checkAll(t, map[string]bool{"no edit is lost": must(strconv.ParseInt(w.do("read 1"), 10, 64))(t) >= w.acknowledged.Load()})
+	c.do("k delete pod gojn-0 --wait=false")
+	w.awaitLostQuorum()
+	c.awaitReady()
+
+	remove := func(field string) {
+		c.do(`k patch statefulset gojn --type json -p '[{"op": "remove", "path": "/spec/template/spec/containers/0/` + field + `"}]'`)
+	}
+	c.replaces(allThree, func() { remove("lifecycle"); c.do("k rollout status statefulset gojn") })
+	w.holdRolls.Store(true)
+	w.awaitProgress()
+	remove("readinessProbe")
+	w.awaitLostQuorum()
 }

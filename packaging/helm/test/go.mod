@@ -9,7 +9,6 @@ replace gojn => ../../..
 require (
 	github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring v0.96.0
 	gojn v0.0.0
-	golang.org/x/net v0.65.0
 	k8s.io/api v0.38.0
 	k8s.io/apimachinery v0.38.0
 	sigs.k8s.io/json v0.0.0-20260909141634-11ed52e25bc5
@@ -23,6 +22,7 @@ require (
 	github.com/x448/float16 v0.8.4 // indirect
 	go.yaml.in/yaml/v2 v2.4.5 // indirect
 	golang.org/x/crypto v0.62.0 // indirect
+	golang.org/x/net v0.65.0 // indirect
 	golang.org/x/sync v0.25.0 // indirect
 	golang.org/x/sys v0.51.0 // indirect
 	golang.org/x/text v0.45.0 // indirect

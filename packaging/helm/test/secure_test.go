@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"os"
-	"testing"
 
 	"software.sslmate.com/src/go-pkcs12"
 
@@ -22,71 +21,40 @@ func (c *cluster) secure() string {
 	for _, i := range "01234" {
 		principals = append(principals, "HTTP/gojn-"+string(i)+domain)
 	}
+	// The KDC listens on loopback, so the pods' requests are forwarded there.
 	shell(t, `cd %s && cp %s keytab && sed s/127.0.0.1/%s/ %s >krb5.conf
+		echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet
+		nft "add table kdc; add chain kdc pods { type nat hook prerouting priority 0; };
+			add rule kdc pods meta l4proto {tcp, udp} th dport $(grep -oP 'kdc = .*:\K\d+' krb5.conf) dnat to 127.0.0.1"
 		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=authority -keyout ca.key -out ca.crt`,
-		scratch, must(kdc.Keytab(t.Context(), "all.keytab", principals...))(t), gateway, kdc.Config)
+		scratch, must(kdc.Keytab(t.Context(), "all.keytab", principals...))(t), controlHost, kdc.Config)
 	c.issueCertificate("first")
-	c.secrets["gojn-kerberos"] = c.files("keytab", "krb5.conf")
-	block, _ := pem.Decode([]byte(c.secrets["gojn-tls"]["ca.crt"]))
+	block, _ := pem.Decode(must(os.ReadFile(scratch + "/ca.crt"))(t))
 	trust := must(pkcs12.Modern.EncodeTrustStore(must(x509.ParseCertificates(block.Bytes))(t), "only-for-tests"))(t)
 	nodetest.WriteFile(t, scratch+"/trust.p12", string(trust))
 	const nameNode = "nn/namenode" + domain // the writer uses the ticket in nn.cache
 	check(t, kdc.Login(t.Context(), kdc.Dir+"/nn.cache", must(kdc.Keytab(t.Context(), "writer.keytab", nameNode))(t), nameNode))
-	return manualBlocks(t)["secure.yaml"]
+	return c.blocks["secure.yaml"]
 }
 
 func (c *cluster) issueCertificate(organization string) {
 	shell(c.t, `cd %s && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O=%s -CA ca.crt -CAkey ca.key \
 		-addext subjectAltName=$(printf %%s DNS:gojn-{0..4}%s,)IP:127.0.0.1 -keyout tls.key -out tls.crt`, scratch, organization, domain)
-	c.secrets["gojn-tls"] = c.files("tls.crt", "tls.key", "ca.crt")
 }
 
-func (c *cluster) files(names ...string) map[string]string {
-	files := map[string]string{}
-	for _, name := range names {
-		files[name] = string(must(os.ReadFile(scratch + "/" + name))(c.t))
-	}
-	return files
-}
-
-func tlsConfigForCA(authority string) *tls.Config {
-	config := &tls.Config{RootCAs: x509.NewCertPool()}
-	config.RootCAs.AppendCertsFromPEM([]byte(authority))
-	return config
-}
-
-// TestSecure: with Kerberos and TLS configured from Secrets, the preStop hook waits, a node with a new volume joins, a
-// lagging node recovers from a peer, and Prometheus can scrape metrics after the certificate is renewed.
-func TestSecure(t *testing.T) {
-	requirePrograms(t, append([]string{"openssl"}, hadoop.KDCTools...)...)
-	onReleases(t, hadoop.Hadoop342, func(t *testing.T, c *cluster) {
-		c.apply(c.render(c.secure(), quickSync, "serviceMonitor: {enabled: true}", "sslServer: {ssl.server.stores.reload.interval: 100}"))
-		w := c.startWriter()
-		c.claims["data-gojn-1"] = "new"
-		c.crash("gojn-1")
-		c.deleteNeeded("gojn-2")
-		checkAll(t, map[string]bool{"a pod with a new volume is not ready": !c.pods["gojn-1"].ready})
-		w.holdRolls = false
-		must(c.command("gojn-1", "join"))(t)
-		c.until("the deleted pod is replaced", c.rolledOut)
-		w.verify()
-
-		c.crash("gojn-1")
-		w.stop()
-		c.pending = "gojn-2" // so that the recovery needs the node that is behind
-		c.pods[c.pending].kill()
-		w.takeOver()
-
-		c.issueCertificate("second")
-		p, endpoint := c.pods["gojn-1"], c.monitor.Spec.Endpoints[0]
-		p.volume("tls")
-		config := tlsConfigForCA(c.secrets[endpoint.TLSConfig.CA.Secret.Name][endpoint.TLSConfig.CA.Secret.Key])
-		config.ServerName = *endpoint.TLSConfig.ServerName
-		base := string(*endpoint.Scheme) + "://" + p.address + ":8481"
-		c.until("the new certificate is served", func() bool {
-			return nodetest.MustGetTLS(t, base+endpoint.Path, config).TLS.PeerCertificates[0].Subject.String() == "O=second"
-		})
-		answer, _, _ := nodetest.GetTLS(base+"/getJournal?jid=ns1&segmentTxId=1&user.name=jn", config)
-		checkAll(t, map[string]bool{"edits need a ticket": answer.StatusCode == 401})
+// renewCertificate replaces the certificate in the Secret, and waits until Prometheus would be served it.
+func (c *cluster) renewCertificate() {
+	c.issueCertificate("second")
+	c.do(`k create secret generic gojn-tls --from-file tls.crt --from-file tls.key --from-file ca.crt --dry-run=client -o yaml | k replace -f -
+		k annotate pod gojn-1 renewed=yes # The kubelet then updates the files at once.`)
+	endpoint := render(c.t, c.blocks["secure.yaml"], "serviceMonitor: {enabled: true}").monitor.Spec.Endpoints[0]
+	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: *endpoint.TLSConfig.ServerName}
+	authority := endpoint.TLSConfig.CA.Secret
+	config.RootCAs.AppendCertsFromPEM([]byte(c.do("k get secret " + authority.Name + ` -o 'go-template={{index .data "` + authority.Key + `" | base64decode}}'`)))
+	base := string(*endpoint.Scheme) + "://" + c.field("gojn-1", ".status.podIP") + ":8481"
+	c.until("the new certificate is served", func() bool {
+		return nodetest.MustGetTLS(c.t, base+endpoint.Path, config).TLS.PeerCertificates[0].Subject.String() == "O=second"
 	})
+	answer, _, _ := nodetest.GetTLS(base+"/getJournal?jid=ns1&segmentTxId=1&user.name=jn", config)
+	checkAll(c.t, map[string]bool{"edits need a ticket": answer.StatusCode == 401})
 }

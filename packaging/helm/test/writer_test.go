@@ -3,6 +3,7 @@ package test
 import (
 	"encoding/xml"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,14 +19,14 @@ type writer struct {
 	c      *cluster
 	driver *hadoop.Interactive
 
-	acknowledged  atomic.Int64 // the last acknowledged txid; each transaction's content is derived from its txid
-	failure       atomic.Pointer[error]
-	roll, writing atomic.Bool
-	paused        chan struct{}
-
-	holdRolls bool
-	stalled   int // consecutive cluster steps with all pods up and rolls allowed
+	acknowledged       atomic.Int64 // the last acknowledged txid; each transaction's content is derived from its txid
+	failure            atomic.Pointer[error]
+	holdRolls, writing atomic.Bool
+	paused             chan struct{}
 }
+
+// rollPeriod stands for a standby's two minutes. It is too long for a rollout that does not wait for the rolls.
+const rollPeriod = 12 * time.Second
 
 func siteKeys(t *testing.T, text string) map[string]string {
 	var file struct {
@@ -42,13 +43,13 @@ func siteKeys(t *testing.T, text string) map[string]string {
 	return keys
 }
 
-// startWriter starts a writer configured from the ConfigMap. The first writer formats the journal, and later ones take
+// startWriter starts a writer configured from the chart's ConfigMap. The first writer formats the journal, and later ones take
 // over from their predecessor.
-func (c *cluster) startWriter() *writer { return c.startWriterWithout(0) }
+func (c *cluster) startWriter() *writer { return c.startWriterOn("gojn", 0) }
 
-// startWriterWithout is like startWriter, but leaves so many nodes out at the end of the list.
-func (c *cluster) startWriterWithout(last int) *writer {
-	keys := siteKeys(c.t, c.config.Data["hdfs-site.xml"])
+// startWriterOn is like startWriter for any ConfigMap, and leaves so many nodes out at the end of the list.
+func (c *cluster) startWriterOn(configMap string, last int) *writer {
+	keys := siteKeys(c.t, c.do("k get configmap "+configMap+` -o 'jsonpath={.data.hdfs-site\.xml}'`))
 	var nodes []*hadoop.JournalNode
 	uri := keys["dfs.namenode.shared.edits.dir"] + keys["dfs.namenode.shared.edits.dir."+hadoop.JournalID]
 	for address := range strings.SplitSeq(strings.Split(uri, "/")[2], ";") {
@@ -88,7 +89,7 @@ func (w *writer) takeOver() {
 	if got := w.do("read 1"); got != fmt.Sprint(last) {
 		w.c.t.Fatalf("%d transactions were acknowledged, and %s are read", last, got)
 	}
-	w.c.t.Logf("%d transactions acknowledged and read, after %d pods", last, w.c.network.pods)
+	w.c.t.Logf("%d transactions acknowledged and read", last)
 	w.do(fmt.Sprint("next ", last+1))
 	w.do("start")
 	w.resume()
@@ -100,7 +101,11 @@ func (w *writer) resume() {
 	w.writing.Store(true)
 	go func() {
 		defer close(w.paused)
-		for commands := []string{"write 5"}; w.writing.Load(); time.Sleep(50 * time.Millisecond) {
+		for rolled := time.Now(); w.writing.Load(); time.Sleep(50 * time.Millisecond) {
+			commands := []string{"write 5"}
+			if time.Since(rolled) > rollPeriod && !w.holdRolls.Load() {
+				commands, rolled = []string{"finalize", "start", "write 5"}, time.Now()
+			}
 			for _, command := range commands {
 				if _, err := w.driver.Do(w.c.t.Context(), command); err != nil {
 					w.failure.Store(&err)
@@ -108,9 +113,6 @@ func (w *writer) resume() {
 				}
 			}
 			w.acknowledged.Add(5)
-			if commands = []string{"write 5"}; w.roll.Swap(false) {
-				commands = []string{"finalize", "start", "write 5"}
-			}
 		}
 	}()
 }
@@ -132,7 +134,7 @@ func (w *writer) stop() {
 // idle pauses until the client has closed its connections, and then resumes, which forces the client to reconnect.
 func (w *writer) idle() {
 	w.pause()
-	w.c.until("the connections are closed", func() bool { return shell(w.c.t, "ss -Htn state established dport 8485") == "" })
+	w.c.await("! ss -Htn state established dport 8485 | grep .")
 	w.resume()
 }
 
@@ -150,18 +152,23 @@ func (w *writer) writeErr() error {
 	return *w.failure.Load()
 }
 
-// rollIfStalled simulates the roll that a standby triggers every two minutes. It requests a roll only after all pods
-// have been up for 20 steps, which is too late for a rollout that does not wait for the roll.
-func (w *writer) rollIfStalled(up bool) {
-	if w == nil {
-		return
+// awaitLostQuorum waits until the writer fails for that reason, and then verifies that it has lost no edit.
+func (w *writer) awaitLostQuorum() {
+	c := w.c
+	c.t.Helper()
+	c.until("the writer fails", func() bool { return w.writeErr() != nil })
+	if err := w.writeErr(); !strings.Contains(err.Error(), "quorum") {
+		c.t.Fatalf("that is not the loss of the quorum: %v", err)
 	}
-	if w.stalled++; !up || w.holdRolls {
-		w.stalled = 0
-		w.roll.Store(false)
-	} else if w.stalled%20 == 0 {
-		w.roll.Store(true)
+	w.failure.Store(nil)
+	c.await("[ $(k exec gojn-0 -- /journalnode status | grep -cE '^gojn-.* (ok|out|degraded) ') = 3 ] && ! k get pods | grep Terminating")
+	w.do("open")
+	last := must(strconv.ParseInt(w.do("read 1"), 10, 64))(c.t)
+	if acknowledged := w.acknowledged.Swap(last); last < acknowledged {
+		c.t.Fatalf("%d transactions were acknowledged, and %d are read", acknowledged, last)
 	}
+	w.holdRolls.Store(false)
+	w.takeOver()
 }
 
 // verify checks that no acknowledged edit is lost, and that every node has fetched the segments that it missed.
@@ -171,9 +178,6 @@ func (w *writer) verify() {
 	w.stop()
 	w.takeOver()
 	w.pause()
-	w.c.until("fsck finds nothing", func() bool {
-		_, err := w.c.command("gojn-0", "fsck")
-		return err == nil
-	})
+	w.c.await("k exec gojn-0 -- /journalnode fsck")
 	w.resume()
 }

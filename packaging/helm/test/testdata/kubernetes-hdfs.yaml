@@ -22,15 +22,18 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: jn}
 spec:
-  replicas: 3
+  replicas: 0 # until the test has applied the manual's settings
+  selector: {matchLabels: {app: jn}}
   serviceName: jn
-  volumeClaimTemplates: [{metadata: {name: data}}]
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]
   template:
     metadata: {labels: {app: jn}}
     spec:
       volumes: [{name: conf, configMap: {name: conf}}]
       containers:
-        - command: [/entrypoint.sh]
+        - name: hdfs-journalnode
+          image: java
+          command: [/entrypoint.sh]
           volumeMounts:
             - {name: data, mountPath: /hadoop/dfs/journal, subPath: journal}
             - {name: conf, mountPath: /etc/hadoop-custom-conf}

@@ -1,4 +1,4 @@
-# The objects of Stackable's hdfs-operator with Vector enabled, reduced to the fields that affect a JournalNode.
+# The objects of Stackable's hdfs-operator, reduced to the fields that affect a JournalNode.
 apiVersion: v1
 kind: Service
 metadata: {name: jn}
@@ -22,9 +22,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: jn}
 spec:
-  replicas: 3
+  replicas: 0 # until the test has applied the manual's settings
+  selector: {matchLabels: {app: jn}}
   serviceName: jn
-  volumeClaimTemplates: [{metadata: {name: data}}]
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]
   template:
     metadata: {labels: {app: jn}}
     spec:
@@ -32,7 +33,9 @@ spec:
       terminationGracePeriodSeconds: 900
       securityContext: {fsGroup: 1000}
       containers:
-        - command: [/bin/bash, -c]
+        - name: journalnode
+          image: java
+          command: [/bin/bash, -c]
           args: [a script that copies the site files and starts Java]
           env: [{name: HADOOP_CONF_DIR, value: /stackable/config/journalnode}]
           ports: [{name: rpc, containerPort: 8485}, {name: http, containerPort: 8480}]
@@ -41,4 +44,3 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /stackable/data}
             - {name: conf, mountPath: /stackable/mount/config/journalnode}
-        - name: vector
