@@ -32,10 +32,12 @@ func nodes(text string) (list []peers.Peer) {
 const lacksBlocks = "Safe mode is ON. The reported blocks 5 needs additional 3 blocks to reach the threshold 0.9990 of total blocks 9."
 
 var safeModes = map[string]SafeMode{
-	"early":   {Text: lacksBlocks, Elapsed: time.Second, MissingBlocks: 4},
-	"slow":    {Text: lacksBlocks, Elapsed: 10 * time.Minute},
-	"missing": {Text: lacksBlocks, Elapsed: 10 * time.Minute, MissingBlocks: 4},
-	"manual":  {Text: "Safe mode is ON. It was turned on manually."},
+	"early":     {Text: lacksBlocks, Elapsed: time.Second, MissingBlocks: 4},
+	"slow":      {Text: lacksBlocks, Elapsed: 10 * time.Minute},
+	"missing":   {Text: lacksBlocks, Elapsed: 10 * time.Minute, MissingBlocks: 4},
+	"reported":  {Text: lacksBlocks, Elapsed: reportTime},
+	"datanodes": {Text: "Safe mode is ON. The number of live datanodes 0 needs an additional 1.", Elapsed: 10 * time.Minute},
+	"manual":    {Text: "Safe mode is ON. It was turned on manually."},
 }
 
 // factsOf interprets a scenario whose nodes are those of the change. It has these options, of which from and to are required:
@@ -155,7 +157,7 @@ func TestNew(t *testing.T) {
 // TestLists: each list differs from the last by one node. A node that is lost or changes its port leaves first; otherwise nodes are added first.
 func TestLists(t *testing.T) {
 	for _, want := range []string{"123 1234 124", "123 12 124 lost=3", "123 12 12p", "1 12 123", "123 1234 12345", "12345 1234 123 12 1",
-		"123 1234 12345 1245 145", "1 12 2", "12345 1235 123 lost=45"} {
+		"123 1234 12345 1245 145", "1 12 2", "1 12 2 lost=1", "12345 1235 123 lost=45"} {
 		lists, lost, _ := strings.Cut(want, " lost=")
 		all := strings.Fields(lists)
 		c, err := New(nodes(all[0]), nodes(all[len(all)-1]), nodes(lost), nil)
@@ -165,6 +167,13 @@ func TestLists(t *testing.T) {
 				t.Errorf("%s: %s is followed by %s, %v", want, list, names(next), err)
 			}
 		}
+	}
+}
+
+// TestSecondNodeOnAHost: a node that stays does not change its port, even if a new one comes on its host.
+func TestSecondNodeOnAHost(t *testing.T) {
+	if c, err := New(nodes("123"), nodes("123p"), nil, nil); err != nil || c.changesPort(nodes("3")[0]) {
+		t.Errorf("it changes its port: %v", err)
 	}
 }
 

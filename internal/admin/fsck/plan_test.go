@@ -37,6 +37,7 @@ import (
 //	1-5       a finalized segment
 //	6+8       an in-progress segment with txids 6 to 8
 //	c=7       the committed txid
+//	w=2       the writer epoch that a peer reports
 //	ns=5      the namespace ID in VERSION; ctime= and layout= set the other fields
 //	bad=FILE  the file is corrupt
 //	wiped     the node does not vote
@@ -73,6 +74,8 @@ func parseSpec(words string) journalSpec {
 		switch key, value, _ := strings.Cut(word, "="); key {
 		case "c":
 			h.node.Committed = number(value)
+		case "w":
+			h.node.Writer = storage.Epoch(number(value))
 		case "ns":
 			h.info.NamespaceID = int32(number(value))
 		case "ctime":
@@ -241,7 +244,9 @@ func (w *planHarness) peer(t *testing.T, h journalSpec) peers.Peer {
 
 // repair computes and executes the plan, and returns the text of its steps, refusals and advice.
 func (w *planHarness) repair(t *testing.T, c planCase, mem *memfs.Mem) string {
-	o := Repair{FS: mem, AcceptLoss: c.acceptLoss, HistoryOf: c.historyOf, LastTxID: c.lastTxID, Progress: noProgress}
+	var said []string
+	o := Repair{FS: mem, AcceptLoss: c.acceptLoss, HistoryOf: c.historyOf, LastTxID: c.lastTxID, Progress: noProgress,
+		Warn: func(text string) { said = append(said, "warning: "+text) }}
 	for _, words := range strings.FieldsFunc(c.from, func(r rune) bool { return r == ',' }) {
 		h := parseSpec(words)
 		o.From = append(o.From, &dirSource{fs: h.disk(t), name: "nn", dir: memRoot + "/current", info: h.info, segments: h.segments, explicitFile: h.is("picked")})
@@ -255,8 +260,10 @@ func (w *planHarness) repair(t *testing.T, c planCase, mem *memfs.Mem) string {
 	}
 	p := &plan{Repair: o, dir: d, view: w.view(t, c.others, d)}
 	p.build(t.Context())
-	var said []string
 	for _, s := range p.steps {
+		if slices.Contains(said, s.text) {
+			t.Errorf("%+v: this step is repeated: %s", c, s.text)
+		}
 		said = append(said, s.text)
 		nodetest.Must(t, s.do(t.Context(), m))
 	}
@@ -423,19 +430,40 @@ func TestPlan_KeptLog(t *testing.T) {
 		"this node has missed it":   {own: "1-5 6-10~8", others: mixed, says: "cannot tell to which edit log the segment from txid 11"},
 		"and the conflict":          {own: "1-5 11-15", others: mixed, says: "cannot tell to which edit log the segment from txid 6"},
 		"a later writer's commit":   {own: other, others: "1-5 6-10 c=17, down", says: "records txids as committed"},
-		"all is contradicted":       {own: other, others: "1-5 6-10 11-13~12 14+15, down", want: "back 1-5 6-10 11-13~12 14-15 c=0"},
+		"all is contradicted":       {own: other, others: "1-5 6-10 11-13~12 14+15, down", want: "back 1-5 6-10 11-13~12 14-15 c=0", saysNot: "GIVE UP " + segmentA},
 		"in the kept open segment":  {own: other, others: "1-5 6+9, down", want: "back 1-5 6-9"},
 		"which is only longer":      {own: "1-5 6-7 8+9", others: "1-5 6+8, down", want: "back 1-5 6-8"},
 		"the kept node is not cut":  {own: other, others: mixed, lastTxID: 10, says: "b has txids after 10"},
-		"it is":                     {own: other, others: kept, lastTxID: 10, want: "back 1-5 6-10"},
+		"it is":                     {own: other, others: kept, lastTxID: 10, want: "back 1-5 6-10", saysNot: "warning"},
 		"another node is not":       {own: other, others: "1-5 6-10, 1-5 6-10 11-15", lastTxID: 10, says: "c is running"},
 		"no conflict is left":       {own: "1-5 6-10 11-15 c=15", others: kept, lastTxID: 10, want: "back 1-5 6-10 c=5"},
 		"a NameNode has more":       {own: other, others: kept, from: "11-15 16+18", lastTxID: 10, want: "back 1-5 6-10"},
 		"beyond the end":            {own: other, others: kept, lastTxID: 15, says: "ends at txid 10"},
-		"the kept log is the later": {own: other, others: mixed, lastTxID: 18, want: "back 1-5 6-10 11-15 16-18"},
+		"the kept log is the later": {own: other, others: mixed, lastTxID: 18, want: "back 1-5 6-10 11-15 16-18", says: "--last-txid is 18, but"},
 		"it has been continued":     {own: other, others: "1-5 6-10 11+12, 1-5 6-10 11+12", lastTxID: 10, says: "to a majority, up to txid 12"},
 		"it cannot be compared":     {own: "1-5 6-10~8 11-15~13", others: "1-5 11-15, down", lastTxID: 15, want: "back 1-5 11-15"},
+		"nothing after an open one": {own: other, others: "1-5 6-10 11+13~12 14+15, down", says: "breaks off at txid 13"},
+		"a segment without edits":   {own: "1-5 6-10~8 11-12. 13-15~14", others: "1-5 6-10 11-12. 13+15, down", want: "back 1-5 6-10 11-12. 13-15"},
+		"a segment just begun":      {own: other, others: "1-5 6-10 11+11, down", want: "back 1-5 6-10 11-11"},
+		"begun at the last own":     {own: "1-5 6-11~8", others: "1-5 6-10 11+13, down", want: "back 1-5 6-10 11-13"},
+		"one txid in conflict":      {own: "1-5 6-10", others: "1-5 6-6 7+9, down", want: "back 1-5 6-6 7-9"},
+		"a gap at the conflict":     {own: "1-5 6-10", others: "1-5 8-9 10+12, down", says: "breaks off at txid 5"},
+		"purged, and no conflict":   {own: "6-10", others: "6-10 11+12, down", says: "cannot tell to which edit log the segment from txid 11"},
+		"purged before a shared":    {own: "1-5 6-10 11-15~13", others: "6-10 11+15, down", want: "back 1-5 6-10 11-15"},
+		"this node only lags":       {own: "1-5 6+8", others: "1-5 6+10, down", saysNot: "GIVE UP"},
+		"or has finalized":          {own: "1-5 6-8", others: "1-5 6+8, down", saysNot: "GIVE UP"},
+		"the end is a first txid":   {own: "1-5 6-10", others: "1-5 6+6, down", lastTxID: 6, want: "back 1-5 6-6"},
+		"only a NameNode sends it":  {own: "1-5 6-9 10-15", others: "1-5 6-10?, down", from: "6-10", lastTxID: 10, want: "back 1-5 6-10"},
 
+		"a majority's open segment": {own: "1-5 6+10~8", others: "1-5 6+12, 1-5 6+12", lastTxID: 10, says: "to a majority, up to txid 12"},
+		"one lacks the conflict":    {own: other, others: "1-5 6-10 11+12, 1-5 11+12", lastTxID: 10, says: "b has txids after 10"},
+		"one has another writer":    {own: other, others: "1-5 6-10 11+12, 1-5 6-10 11+12 w=2", lastTxID: 10, says: "b has txids after 10"},
+		"one does not vote":         {own: other, others: "1-5 6-10 11+12, 1-5 6-10 11+12 wiped w=3", lastTxID: 10, says: "b has txids after 10"},
+		"both were repaired":        {own: other, others: "1-5 6-10 11+12 w=0, 1-5 6-10 11+12 w=0", lastTxID: 10, says: "b has txids after 10"},
+
+		"after its first segment":  {own: other, historyOf: "a", others: "down, down", lastTxID: 5, want: "back 1-5 c=0"},
+		"within its open segment":  {own: "1-5 6+8", historyOf: "a", others: "down, down", lastTxID: 7, says: "no segment of this node ends"},
+		"which has one txid":       {own: "1-5 6+6", historyOf: "a", others: "down, down", lastTxID: 6, saysNot: "refused"},
 		"the kept node":            {own: other, historyOf: "a", others: "down, down", lastTxID: 10, want: "back 1-5 6-10~8 c=5"},
 		"with its open segment":    {own: "1-5 6+8 11-15 c=15", historyOf: "a", others: "down, down", lastTxID: 8, want: "back 1-5 6-8 c=5"},
 		"with nothing to cut":      {own: "1-5 6+8", historyOf: "a", others: "down, down", lastTxID: 8, saysNot: "refused"},

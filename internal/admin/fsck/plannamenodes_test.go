@@ -65,6 +65,11 @@ func TestCheckNameNodes(t *testing.T) {
 		p := &plan{Repair: o, dir: &directory{}, view: &clusterView{journal: o.Cluster.Journals[0], self: "127.0.0.1:8485"}}
 		p.restoresVote, p.facts.Dropped = c.restoresVote, c.drops
 		p.checkNameNodes(t.Context())
+		for _, refusal := range p.refused.Findings {
+			if strings.Contains(refusal.Next, "NameNodes") != (o.LastTxID > 0) {
+				t.Errorf("%s: the advice is %q", name, refusal.Next)
+			}
+		}
 		got := strings.Join(warnings, "")
 		if p.canceled != c.wantCanceled || len(warnings) > 1 || !strings.Contains(got, c.wantWarning) || (got == "") != (c.wantWarning == "") {
 			t.Errorf("%s: canceled is %t, and the warnings are %q", name, p.canceled, warnings)

@@ -202,13 +202,10 @@ type record struct {
 	// Killers maps each mutant to the test that killed it, so that an outcome can be verified by hand. Every run tries
 	// that test first, even without -resume.
 	Killers map[string]string
-	// Slow caches the measurements of slow tests, keyed by package and name. Other tests are measured in every run,
-	// since they may have changed.
-	Slow map[string]test
 }
 
 func loadRecord() (*record, error) {
-	rec := &record{Outcomes: map[string]outcome{}, Killers: map[string]string{}, Slow: map[string]test{}}
+	rec := &record{Outcomes: map[string]outcome{}, Killers: map[string]string{}}
 	data, err := os.ReadFile(recordFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return rec, nil
@@ -218,7 +215,6 @@ func loadRecord() (*record, error) {
 	}
 	if err = json.Unmarshal(data, rec); !*resume {
 		clear(rec.Outcomes)
-		clear(rec.Slow)
 	}
 	return rec, err
 }

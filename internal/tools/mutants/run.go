@@ -46,7 +46,7 @@ func runMutants(all []*mutant, names *regexp.Regexp, tmp string, rec *record) er
 	if err := buildAll(tested, all, tmp); err != nil {
 		return err
 	}
-	tests, err := measure(tested, names, tmp, rec)
+	tests, err := measure(tested, names, tmp)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func runMutants(all []*mutant, names *regexp.Regexp, tmp string, rec *record) er
 }
 
 // measure runs the matching tests of the tested packages without a mutant, and returns them in order of increasing CPU
-// time. Unless names restricts the tests, it reuses the measurements in rec.Slow.
-func measure(tested []string, names *regexp.Regexp, bin string, rec *record) ([]test, error) {
+// time.
+func measure(tested []string, names *regexp.Regexp, bin string) ([]test, error) {
 	var tests []test
 	for _, dir := range tested {
 		listed, err := exec.Command(testBinary(bin, dir), "-test.list", "^(Test|Fuzz|Example)").Output()
@@ -99,20 +99,11 @@ func measure(tested []string, names *regexp.Regexp, bin string, rec *record) ([]
 	}
 	var measuring errgroup.Group
 	measuring.SetLimit(2 * max(1, *workers)) // Many tests mostly wait.
-	for i, t := range tests {
-		if known, ok := rec.Slow[t.String()]; ok && names.String() == "" {
-			tests[i] = known
-		} else {
-			measuring.Go(func() error { return tests[i].measure(bin) })
-		}
+	for i := range tests {
+		measuring.Go(func() error { return tests[i].measure(bin) })
 	}
 	if err := measuring.Wait(); err != nil {
 		return nil, err
-	}
-	for _, t := range tests {
-		if delete(rec.Slow, t.String()); t.CPU >= slowThreshold {
-			rec.Slow[t.String()] = t
-		}
 	}
 	slices.SortFunc(tests, func(a, b test) int { return cmp.Compare(a.CPU, b.CPU) })
 	return tests, nil
