@@ -21,6 +21,10 @@ func TestNoJournalIsConfigured(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
+	dir := nodetest.ConfDir(t, map[string]string{"dfs.namenode.edits.dir": "/name,qjournal://jn1/ns1"})
+	if _, err := Open(t.Context(), Options{Conf: hadoopconf.Options{ConfDir: dir}}); !errorMatches(err, "=qjournal://jn1/ns1") {
+		t.Errorf("without HA: %v", err)
+	}
 }
 
 // TestOnlyLocal: OnlyLocal selects the journals that have a local directory, or all if none has. Of two journals with the same ID, it

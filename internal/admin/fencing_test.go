@@ -22,6 +22,7 @@ func TestFencing(t *testing.T) {
 		"only ssh":        {[]string{methods, "\n sshfence(hdfs:22) \r\n # shell(/bin/true)\n"}, Fencing{10 * s, 70 * s, true}},
 		"ssh twice":       {[]string{methods, "sshfence # first\norg.apache.hadoop.ha.SshFenceByTcpPort(root)"}, Fencing{10 * s, 100 * s, true}},
 		"a script first":  {[]string{methods, "shell(ipmi $target_host)\nsshfence"}, Fencing{10 * s, 40 * s, false}},
+		"an empty line":   {[]string{methods, "sshfence\n\n# next\nshell(/bin/true)"}, Fencing{10 * s, 70 * s, false}},
 		"manual failover": {[]string{"dfs.ha.automatic-failover.enabled", "false"}, Fencing{}},
 		"a variable":      {[]string{"ipc.client.connect.timeout", "${timeout}"}, Fencing{}},
 	} {

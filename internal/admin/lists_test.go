@@ -77,6 +77,30 @@ func TestQueryLists(t *testing.T) {
 	}
 }
 
+// TestQueryLists_Java: a Java JournalNode reads its list only if it downloads segments, which Hadoop 2 cannot.
+func TestQueryLists_Java(t *testing.T) {
+	const sync, since3 = "dfs.journalnode.enable.sync ", " dfs.edit.log.transfer.timeout 30000"
+	for keys, want := range map[string]int{sync + "true" + since3: 1, sync + "false" + since3: 0, sync + "true": 0} {
+		conf := respondWithConf(append(strings.Fields(keys), sharedEditsKey, "qjournal://jn1/ns1")...)
+		c := fakeCluster{noRPC: true, nodes: []*fakeNode{{endpoints: map[string]http.Handler{"/conf": conf}}}}.open(t)
+		if lists, err := c.QueryLists(t.Context(), Node{Peer: jn(1), Kind: Java}); err != nil || len(lists) != want {
+			t.Errorf("%s: %v, %v", keys, lists, err)
+		}
+	}
+}
+
+// TestNamesOfOneNode: lists are compared by their addresses.
+func TestNamesOfOneNode(t *testing.T) {
+	c := fakeCluster{noRPC: true, nodes: []*fakeNode{{}, {}, {}}}.open(t)
+	aliased, known := []peers.Peer{jn(2), {Host: "alias-jn1", Port: 8485}}, []peers.Peer{jn(1), jn(2)}
+	if got := c.Respell(t.Context(), aliased, known); !slices.Equal(got, []peers.Peer{jn(2), jn(1)}) {
+		t.Errorf("respelled: %v", got)
+	}
+	if !c.SameNodes(t.Context(), aliased, known) || c.SameNodes(t.Context(), known, []peers.Peer{jn(1), jn(3)}) {
+		t.Error("the same nodes are not recognized")
+	}
+}
+
 // TestListKeys: all keys that have a journal's list are changed together, beginning with the one that the NameNodes use.
 func TestListKeys(t *testing.T) {
 	const list = "qjournal://jn1:8485/ns1"

@@ -97,6 +97,14 @@ func TestPollClassifiesFailures(t *testing.T) {
 	}
 }
 
+// TestStoppedNodeWithoutRPC: a node that refuses HTTP connections still has a host.
+func TestStoppedNodeWithoutRPC(t *testing.T) {
+	q, err := fakeCluster{nodes: []*fakeNode{{down: true}}, noRPC: true}.open(t).Poll(t.Context(), ns1)
+	if err != nil || !q.Nodes[0].ConnectionRefused || q.Nodes[0].NoSuchHost {
+		t.Errorf("%+v, %v", q, err)
+	}
+}
+
 var errNotFormatted = javaerr.New(javaerr.JournalNotFormatted, "not formatted")
 
 func writingSegment(first int64) health.Journal {
@@ -219,6 +227,7 @@ func TestOpenSegmentDamage(t *testing.T) {
 	}{
 		{Node{}, storage.InProgressName(1), true},
 		{Node{Segments: finalized}, storage.InProgressName(11), true},
+		{Node{Segments: finalized, Segment: 11}, storage.InProgressName(11), true},
 		{Node{Segments: finalized}, storage.InProgressName(10), false},
 		{Node{Segments: finalized, Segment: 16}, storage.InProgressName(11), false},
 		{Node{Segments: finalized}, storage.FinalizedName(11, 15), false},

@@ -76,6 +76,7 @@ func TestNameNodeWithFormerAddress(t *testing.T) {
 		"no version":     {"", "127.0.0.1 127.0.0.2 192.0.2.9", "jn1;jn2;jn3", ""},
 		"same addresses": {"2.7.7", "127.0.0.1 127.0.0.2 127.0.0.3", "jn1;jn2;jn3", ""},
 		"other names":    {"2.7.7", "127.0.0.1 127.0.0.2 192.0.2.9", "jn1;jn2;jn9", ""},
+		"none in common": {"2.7.7", "192.0.2.7 192.0.2.8 192.0.2.9", "jn7;jn8;jn9", ""},
 		"an alias":       {"2.7.7", "127.0.0.1 127.0.0.2 192.0.2.3", "jn1;jn2;jn3", ""},
 	} {
 		runWithFakeClock(t, name, func(t *testing.T) {

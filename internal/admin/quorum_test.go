@@ -1,9 +1,15 @@
 package admin
 
 import (
+	"context"
+	"net"
+	"slices"
+	"syscall"
 	"testing"
 	"time"
 
+	"gojn/internal/security"
+	"gojn/internal/security/kerberos"
 	"gojn/internal/testing/errtest"
 	"gojn/jnserver/health"
 	"gojn/jnserver/peers"
@@ -76,11 +82,27 @@ func TestFirst(t *testing.T) {
 		"the purge has left no segment":      {[]Node{missed, purgedAll, purgedAll}, 41},
 		"one lacks segments and one is down": {[]Node{missed, lacking, {}}, 1},
 		"two are new":                        {[]Node{missed, {Segment: 41}, {Segment: 41}}, 1},
+		"two have nothing at all":            {[]Node{missed, {Health: purge}, {Health: purge}}, 1},
 		"only one has purged":                {[]Node{missed, missed, purged}, 1},
 		"no node has a finalized segment":    {[]Node{purgedAll, purgedAll, purgedAll}, 0},
 	} {
 		if got := (Quorum{Nodes: c.nodes}).First(); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
+	}
+}
+
+// TestIntroduce: a user connects by RPC to the nodes that have waived the ticket, and to no others.
+func TestIntroduce(t *testing.T) {
+	c := fakeCluster{nodes: []*fakeNode{{}, {}}}.open(t)
+	var dialed []string
+	c.user, c.options.Dial = &security.Credentials{Login: new(kerberos.Login)}, func(_ context.Context, _, address string) (net.Conn, error) {
+		dialed = append(dialed, address)
+		return nil, syscall.ECONNREFUSED
+	}
+	waiving, other := peers.Peer{Host: "127.0.0.1", Port: 1}, peers.Peer{Host: "127.0.0.1", Port: 2}
+	c.introduce(t.Context(), Quorum{Journal: ns1, Nodes: []Node{{Peer: waiving, waivesTicket: true}, {Peer: other}}})
+	if !slices.Equal(dialed, []string{waiving.String()}) {
+		t.Errorf("%q", dialed)
 	}
 }

@@ -35,9 +35,27 @@ func TestCheckAbandoned(t *testing.T) {
 			called := health.Journal{LastCall: &health.WriterCall{Client: "10.0.0.1", At: time.Now().Add(-c.silence)}}
 			nodes := []*fakeNode{{down: c.down > 0}, {down: c.down > 1}, {health: called}}
 			cluster := fakeCluster{nodes: nodes, nameNode: c.nameNode, noRPC: true, keys: []string{"dfs.ha.log-roll.period", c.period}}.open(t)
-			if _, err := cluster.CheckAbandoned(t.Context(), cluster.Journals[0]); !errorMatches(err, c.want) {
-				t.Errorf("%v, want %q", err, c.want)
+			unchecked, err := cluster.CheckAbandoned(t.Context(), cluster.Journals[0])
+			if !errorMatches(err, c.want) || err == nil && len(unchecked) != c.down { // Only a node that is down leaves a doubt.
+				t.Errorf("%v, want %q; unchecked: %q", err, c.want, unchecked)
 			}
 		})
+	}
+}
+
+// TestLongestSilence: an active NameNode calls at least once in two of the standby's periods. The default applies if no standby rolls.
+func TestLongestSilence(t *testing.T) {
+	for _, c := range []struct {
+		nameNodes  int
+		roll, tail string
+		want       time.Duration
+	}{
+		{2, "600", "60", 20 * time.Minute}, {3, "10", "30", time.Minute}, {2, "0", "0", 2 * time.Second},
+		{1, "600", "60", 4 * time.Minute}, {2, "-1", "1", 4 * time.Minute}, {2, "soon", "1", 4 * time.Minute},
+	} {
+		cluster := fakeCluster{keys: []string{"dfs.ha.log-roll.period", c.roll, "dfs.ha.tail-edits.period", c.tail}}.open(t)
+		if got := cluster.longestSilence(c.nameNodes); got != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
 	}
 }

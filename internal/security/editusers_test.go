@@ -32,4 +32,15 @@ func TestEditUsersWithoutDNS(t *testing.T) {
 			t.Errorf("%+v: %t, then %t", c, before, after)
 		}
 	}
+
+	// A NameNode on the wildcard address has this node's host name. The hosts file names the other.
+	for host, principal := range map[string]string{"": "nn/h1@R", "0.0.0.0": "nn/h1@R", "127.0.0.1": "nn/localhost@R"} {
+		u := newEditUsers(id, []hadoopconf.NameNode{{Principal: "nn/_HOST@R", Host: host}})
+		if host == "127.0.0.1" {
+			u.resolve(t.Context())
+		}
+		if !u.include(principal, "x", netip.MustParseAddr("192.0.2.9")) {
+			t.Errorf("on %q: only %s", host, u)
+		}
+	}
 }

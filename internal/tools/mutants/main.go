@@ -44,7 +44,7 @@ var (
 	onlyTests  = flag.String("tests", "", "run only the tests whose names match this `regexp`, so that more mutants may be left")
 	maxTestCPU = flag.Duration("within", 0, "run only the tests that need at most this CPU `time`, so that more mutants may be left")
 	resume     = flag.Bool("resume", false, "believe the last run: try only the mutants that it has left or not reached")
-	workers    = flag.Int("p", runtime.NumCPU(), "the number of mutants that run at a time")
+	workers    = flag.Int("p", 2*runtime.NumCPU(), "the number of tests that run at a time; many mostly wait")
 )
 
 func main() {

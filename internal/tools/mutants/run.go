@@ -98,7 +98,7 @@ func measure(tested []string, names *regexp.Regexp, bin string) ([]test, error) 
 		}
 	}
 	var measuring errgroup.Group
-	measuring.SetLimit(2 * max(1, *workers)) // Many tests mostly wait.
+	measuring.SetLimit(max(1, *workers))
 	for i := range tests {
 		measuring.Go(func() error { return tests[i].measure(bin) })
 	}
