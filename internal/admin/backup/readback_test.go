@@ -153,3 +153,24 @@ func TestThrottle(t *testing.T) {
 		}
 	})
 }
+
+// TestReadBackIsDue: the needed files are read again after a day, and a corrupt one after ten minutes.
+func TestReadBackIsDue(t *testing.T) {
+	began, e := time.Unix(1e9, 0), &Entry{hash: "a"}
+	due := func(needed, damaged []*Entry, after time.Duration) (isDue, completesPass bool) {
+		r := readBack{finished: began, checked: map[string]fileCheck{e.hash: {began, syscall.EIO}}}
+		return len(r.due(needed, damaged, began.Add(after))) > 0, r.completesPass
+	}
+	for _, c := range []struct {
+		needed, damaged []*Entry
+		after           time.Duration
+	}{{needed: []*Entry{e}, after: 24 * time.Hour}, {damaged: []*Entry{e}, after: 10 * time.Minute}} {
+		early, _ := due(c.needed, c.damaged, c.after-1)
+		if isDue, _ := due(c.needed, c.damaged, c.after); early || !isDue {
+			t.Errorf("after %v: due %t, and just before %t", c.after, isDue, early)
+		}
+	}
+	if _, completesPass := due(nil, []*Entry{e}, 25*time.Hour); completesPass {
+		t.Error("a pass is complete although no needed file was read")
+	}
+}

@@ -2,9 +2,14 @@ package restore
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
+	"gojn/internal/admin/backup"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestBoundary: a restore shows the operations on either side of its point, across segments, and even if it cannot
@@ -26,4 +31,18 @@ func TestBoundary(t *testing.T) {
 			t.Errorf("--to %s: %s", to, got)
 		}
 	}
+}
+
+// TestLongOperation: an operation is cut only if it is longer than 500 bytes.
+func TestLongOperation(t *testing.T) {
+	longest := 0
+	for n := 400; n < 500; n++ {
+		opcode, body := encodeOperation("delete:/" + strings.Repeat("n", n))
+		data := frame.Append(nil, opcode, 1, body)
+		line := describeOperation(backup.Operation{Frame: errtest.Value(editlog.ParseFrame(data))(t), Layout: -63, Bytes: data})
+		if !strings.HasSuffix(line, "...") {
+			longest = len(line)
+		}
+	}
+	wantEqual(t, 500, longest)
 }

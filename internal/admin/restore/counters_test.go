@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"compress/zlib"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -18,17 +19,19 @@ import (
 	"gojn/internal/admin/editops"
 	"gojn/internal/testing/errtest"
 	"gojn/storage/editlog"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestNextCounter: the counter follows the clock, unless the backup is ahead of that.
 func TestNextCounter(t *testing.T) {
 	now := time.Unix(1<<30, 0)
 	for highest, want := range map[counter]counter{
-		0:             1 << 50,
-		1<<50 - 1:     1 << 50,
-		1 << 50:       1<<50 + 1<<40,
-		maxCounter:    0,
-		math.MaxInt64: 0,
+		0:                          1 << 50,
+		1<<50 - 1:                  1 << 50,
+		1 << 50:                    1<<50 + 1<<40,
+		maxCounter - leadOverSaved: maxCounter,
+		maxCounter:                 0,
+		math.MaxInt64:              0,
 	} {
 		if got, err := nextCounter(now, highest); got != want || (err != nil) != (want == 0) {
 			t.Errorf("above %d: %d, %v", highest, got, err)
@@ -56,6 +59,15 @@ func TestCounterSegment(t *testing.T) {
 	}
 }
 
+// TestHighestInSegment: only the operations that allocate a block ID or a generation stamp count.
+func TestHighestInSegment(t *testing.T) {
+	for name, want := range map[string]counter{"OP_SET_GENSTAMP_V2": 77, "OP_ALLOCATE_BLOCK_ID": 77, "OP_SET_GENSTAMP_V1": 0} {
+		op, _ := editops.Opcode(name)
+		segment := frame.Append(editlog.AppendHeader(nil, -63), op, 1, binary.BigEndian.AppendUint64(nil, 77))
+		wantEqual(t, want, errtest.Value(highestInSegment(bytes.NewReader(segment), int64(len(segment))))(t))
+	}
+}
+
 // imageWith returns the beginning of an fsimage in which one field of the NameSystemSection has the given value.
 func imageWith(field protowire.Number, value int64) string {
 	section := protowire.AppendVarint(protowire.AppendTag([]byte{8, 1}, field, protowire.VarintType), uint64(value))
@@ -78,6 +90,8 @@ func TestHighestInImage(t *testing.T) {
 		imageWith(6, 77):                  0, // the txid
 		imageWith(5, 77)[:12]:             0,
 		"":                                0,
+		"HDFSIMG1\x04\x28\x4d\x28\x4d":    0, // a repeated field
+		"HDFSIMG1\x02\x2a\x4d":            0, // a field that is no number
 
 		compressed(func(w io.Writer) io.WriteCloser { return zlib.NewWriter(w) }): 77,
 		compressed(func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) }): 77,

@@ -92,6 +92,7 @@ func TestJournalUse_Tail(t *testing.T) {
 		p, err := w.plan("latest")
 		nodetest.Must(t, err)
 		nodetest.Must(t, p.Write(t.Context(), noProgress))
+		wantEqual(t, len(p.entries)-1, p.Segments)
 		got, _ := os.ReadFile(p.Dir + "/current/" + txids(4, 6).Segment().Name)
 		if (string(got) == string(backuptest.EncodeSegment(4, ".23"))) == (p.Use == JournalKept) {
 			t.Errorf("%q: the journal is %s, and the tail is %q", tt.log, p.Use, got)

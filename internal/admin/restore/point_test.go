@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 )
@@ -61,11 +63,35 @@ func TestRestorePoints_OperationsWithoutTimestamp(t *testing.T) {
 		{".1x5.", "refused", "3 OP_UNKNOWN_200"},
 		{".1. .x. .5.", "refused", "between --to 4 (keeps none of them) and --to 5"},
 		{".x1. .5x.", "3 replaced", ""},
-		{".5.", "refused", "--name-dir"},
+		{".5.", "refused: 1970-01-01T00:00:03Z is before the backup begins", "--name-dir"},
+		{"..", "refused", "has no operation after"},
+		{".1. .5. .2.", "2 replaced", ""}, // The NameNode's clock went back.
 	} {
 		w := newFixture(t)
 		w.setCluster(0, tt.log).wantSave("ok")
 		w.wantPlan("1970-01-01T00:00:03Z", tt.prefix, tt.part)
+	}
+}
+
+// TestRestorePoints_TimeAfterImage: an fsimage that was saved before the time has only earlier operations, with a timestamp or without.
+func TestRestorePoints_TimeAfterImage(t *testing.T) {
+	for image, log := range map[int64]string{0: "..", 2: ".c."} {
+		w := newFixture(t)
+		w.setCluster(image, log).wantSave("ok")
+		w.setCluster(image, log+" .5.").wantSave("ok")
+		c := catalog{errtest.Value(w.Catalog(t.Context(), "ns1"))(t)}
+		c.EntriesToRestore(storage.TxID(image))[0].Saved = time.Unix(1, 0)
+		if txid, warnings, err := c.txidAt(t.Context(), time.Unix(3, 0)); txid != storage.TxID(image) || warnings != nil || err != nil {
+			t.Errorf("%s: %d, %q, %v", log, txid, warnings, err)
+		}
+	}
+}
+
+func TestParseTime(t *testing.T) {
+	for text, want := range map[string]bool{"1970-01-01T00:00:03Z": true, "7": false, "soon": false} {
+		if at, ok := ParseTime(text); ok != want || ok && at.Unix() != 3 {
+			t.Errorf("%s: %v, %t", text, at, ok)
+		}
 	}
 }
 
@@ -74,6 +100,11 @@ func TestRestorePoints_BeforeFirstImage(t *testing.T) {
 	w.setCluster(6, ".1. .2. .5.").wantSave("ok")
 	w.wantPlan("5", "refused: txid 5 is before the backup's first fsimage", "--name-dir")
 	w.wantPlan("1970-01-01T00:00:01Z", "refused: txid 2 is before the backup's first fsimage", "--name-dir")
+	w.wantPlan("10", "refused: the backup has no fsimage at or below txid 10", "")
+
+	w = newFixture(t)
+	w.setCluster(3, ".c. .c.").wantSave("ok")
+	w.wantPlan("1970-01-01T00:00:01Z", "refused: these operations", "3-6; "+nameDirAdvice)
 }
 
 // TestRestorePoints_LatestWithUnreadableEntry: a restore to "latest" is refused if an unreadable entry may contain
