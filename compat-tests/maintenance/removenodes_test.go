@@ -15,6 +15,7 @@ import (
 func TestRemoveNodes(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	on.For(t) // Skip the whole test, and not each subtest.
+	t.Parallel()
 	for _, nodes := range harness.Variants(0, [2]int{5, 3}, [2]int{3, 1}) {
 		before, after := nodes[0], nodes[1]
 		t.Run(fmt.Sprint(before, "to", after), func(t *testing.T) {

@@ -2,6 +2,7 @@ package security
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"gojn/internal/config/hadoopconf"
@@ -18,6 +19,9 @@ func TestEditUsersWithoutDNS(t *testing.T) {
 	id.rules.Store(rules)
 	nameNode := hadoopconf.NameNode{Principal: "nn/_HOST@R", Host: "192.0.2.1"}
 	u := newEditUsers(id, []hadoopconf.NameNode{nameNode})
+	if want := "nn/_HOST@R at 192.0.2.1"; !strings.HasSuffix(u.String(), want) {
+		t.Errorf("%s, want %s", u, want)
+	}
 	for _, c := range []struct {
 		principal, from string
 		before, after   bool

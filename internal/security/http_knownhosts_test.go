@@ -3,6 +3,7 @@ package security
 import (
 	"net/http"
 	"net/netip"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,7 +36,7 @@ func TestKnownHosts_Expiry(t *testing.T) {
 			{0, stranger, segmentID{"j1", 8}, false},
 			{2*time.Minute - time.Second, stranger, anySegment, true},
 			{time.Second, stranger, anySegment, false},
-			{23 * time.Hour, nameNodeAddress, anySegment, true},
+			{23 * time.Hour, netip.MustParseAddr("::ffff:192.0.2.1"), anySegment, true},
 			{23 * time.Hour, nameNodeAddress, anySegment, true},
 			{24 * time.Hour, nameNodeAddress, anySegment, false},
 		} {
@@ -114,6 +115,10 @@ func TestWaiver_Tickets(t *testing.T) {
 	a.autoPolicy.setWaiver(nil)
 	want("192.0.2.1", "nn/h1@EXAMPLE.COM", 404)
 	want("192.0.2.2", "ann@EXAMPLE.COM", 403)
+	want("192.0.2.1", "nn/h2@EXAMPLE.COM", 404) // The host is known already, but must now stay so for this principal too.
+	if len(a.knownHosts.callers) != 2 {
+		t.Errorf("the callers are %v", a.knownHosts.callers)
+	}
 	a.autoPolicy.setWaiver(errHTTPKeyMismatch)
 	want("192.0.2.1", "", 404)
 	want("192.0.2.2", "", 403)
@@ -124,6 +129,9 @@ func TestWaiver_Tickets(t *testing.T) {
 	_, h, _ = newSecureHandler(t, compat.Hadoop34, "dfs.web.authentication.kerberos.keytab", "/not/there")
 	want("192.0.2.1", "nn/h1@EXAMPLE.COM", 403)
 	want("127.0.0.1", "", 404)
+	if got := sendRequestFrom("127.0.0.1", h, http.MethodGet, "/logs/?user.name=jn"); !strings.Contains(got.Body.String(), "no usable HTTP keytab") {
+		t.Errorf("/logs: %d\n%s", got.Code, got.Body)
+	}
 }
 
 // TestStaleKeyIsReported: only a key that the KDC has replaced is a fault, and not one that the node never had.
