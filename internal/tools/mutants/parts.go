@@ -36,7 +36,8 @@ const (
 	formatcopy, fulldisk = "jnserver/extension/formatcopy", "jnserver/extension/fulldisk"
 	offline, repair      = "jnserver/extension/offline", "jnserver/extension/repair"
 	authorize, security  = "internal/security/authorize", "internal/security"
-	ldapgroups           = "internal/security/ldapgroups"
+	ldapgroups, kerberos = "internal/security/ldapgroups", "internal/security/kerberos"
+	rpc, servlet         = "hadooprpc", "servlet"
 	// whole tests a directory and a journal with all extensions.
 	whole = "jnserver"
 )
@@ -47,6 +48,10 @@ var (
 	trees = []string{journal, prealloc, "jnserver/extension", quorum, syncer, fsck, backup, restore, diagnose, remedy, change, restart,
 		authorize, ldapgroups}
 	flatDirs = []string{storage, admin, security}
+	// singleFiles decide about votes or access, in packages that mostly do something else.
+	singleFiles = []string{whole + "/history.go", whole + "/participation.go", whole + "/peerpromises.go",
+		rpc + "/call.go", rpc + "/handshake.go", rpc + "/sasl.go", servlet + "/getjournal.go", servlet + "/handler.go",
+		kerberos + "/acceptor.go", kerberos + "/negotiate.go", kerberos + "/sasl.go"}
 )
 
 var parts = []part{
@@ -72,6 +77,10 @@ var parts = []part{
 	{dir: authorize, testedIn: []string{authorize, security}, statements: true, keepsCalls: true},
 	{dir: security, testedIn: []string{security, "internal/daemon"}, statements: true, keepsCalls: true},
 	{dir: ldapgroups, testedIn: []string{ldapgroups, security}, statements: true, keepsCalls: true},
+	{dir: kerberos, testedIn: []string{kerberos, security}},
+	{dir: whole, testedIn: []string{whole, syncer}},
+	{dir: rpc, testedIn: []string{rpc}},
+	{dir: servlet, testedIn: []string{servlet, security}},
 }
 
 // findAll returns all mutants, and the set of names in equivalent.txt.
@@ -109,7 +118,7 @@ func filesToMutate() (files []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	roots := slices.Clone(trees)
+	roots := slices.Concat(trees, singleFiles)
 	for _, dir := range flatDirs {
 		own, err := filepath.Glob(dir + "/*.go")
 		if err != nil {
