@@ -49,19 +49,19 @@ func FindJDK(ctx context.Context, major int) (string, error) {
 	return text, nil
 }
 
-// RepositoryRoot returns the nearest directory at or above the working directory that contains go.mod.
+// RepositoryRoot returns the nearest directory at or above the working directory that contains cmd/journalnode.
 func RepositoryRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", fmt.Errorf("find the repository: %w", err)
 	}
 	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+		if _, err := os.Stat(filepath.Join(dir, "cmd", "journalnode")); err == nil {
 			return dir, nil
 		}
 		parent := filepath.Dir(dir)
 		if parent == dir {
-			return "", errors.New("find the repository: no go.mod above the working directory")
+			return "", errors.New("find the repository: no cmd/journalnode above the working directory")
 		}
 		dir = parent
 	}

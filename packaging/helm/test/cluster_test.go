@@ -82,8 +82,8 @@ func newCluster(t *testing.T, install *hadoop.Installation) *cluster {
 	t.Cleanup(func() {
 		if t.Failed() {
 			state, _ := output("bash", "-c", `kubectl -n hdfs get pods,pvc -o wide; kubectl -n hdfs get events | tail -n 20
-				kubectl -n hdfs get pods -o name | xargs -n 1 timeout 10 kubectl -n hdfs logs --prefix --tail 12`)
-			t.Log(state, strings.Join(c.site.Logs(6), "\n"), hadoop.KeepLogs(t.Name(), c.site.Dir))
+				kubectl -n hdfs get pods -o name | xargs -n 1 timeout 10 kubectl -n hdfs logs --prefix --tail 6`)
+			t.Log(state, hadoop.KeepLogs(t.Name(), c.site.Dir))
 		}
 		c.site.Close()
 	})
@@ -115,7 +115,7 @@ func (c *cluster) until(what string, done func() bool) {
 // try runs a script, in which k stands for kubectl in the chart's namespace. It returns the output.
 func (c *cluster) try(script string) (string, error) {
 	c.t.Helper()
-	p := must(c.site.Shell("script", scratch, `k() { kubectl -n hdfs "$@"; }`+"\n"+script))(c.t)
+	p := must(c.site.Shell("script", scratch, `{ set +x; } 2>/dev/null; k() { kubectl -n hdfs "$@"; }`+"\n"+script))(c.t)
 	c.until("this has ended: "+script, func() bool { return !p.Running() })
 	return p.Result(c.t.Context())
 }

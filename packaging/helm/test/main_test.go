@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -21,15 +20,12 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	var errRoot, errScratch, errCache error
-	repository, errRoot = filepath.Abs("../../..")
+	var errRoot, errScratch error
+	repository, errRoot = hadoop.RepositoryRoot()
 	scratch, errScratch = os.MkdirTemp("", "gojn-helm")
 	defer func() { _ = os.RemoveAll(scratch) }()
-	if os.Getenv("GOJN_HADOOP_CACHE") == "" {
-		errCache = os.Setenv("GOJN_HADOOP_CACHE", repository+"/.cache/hadoop")
-	}
 	path := fmt.Sprintf("%s/.cache/kubernetes/bin:%s:/usr/sbin:/sbin", repository, os.Getenv("PATH"))
-	if err := errors.Join(errRoot, errScratch, errCache, os.Setenv("PATH", path)); err != nil {
+	if err := errors.Join(errRoot, errScratch, os.Setenv("PATH", path)); err != nil {
 		panic(err)
 	}
 	m.Run()
