@@ -81,7 +81,7 @@ func newCluster(t *testing.T, install *hadoop.Installation) *cluster {
 	c := &cluster{t: t, site: must(hadoop.NewSite(scratch, install))(t), blocks: manualBlocks(t)}
 	t.Cleanup(func() {
 		if t.Failed() {
-			state, _ := output("bash", "-c", `kubectl -n hdfs get pods,pvc -o wide; kubectl -n hdfs get events | tail -n 20
+			state, _ := output("bash", "-c", `kubectl -n hdfs get pods,pvc -o wide; kubectl -n hdfs get events | grep Warning | tail
 				kubectl -n hdfs get pods -o name | xargs -n 1 timeout 10 kubectl -n hdfs logs --prefix --tail 6`)
 			t.Log(state, hadoop.KeepLogs(t.Name(), c.site.Dir))
 		}
@@ -101,7 +101,7 @@ func (c *cluster) values(more string) {
 // until waits until done returns true. It fails the test on a timeout or if the writer fails first.
 func (c *cluster) until(what string, done func() bool) {
 	c.t.Helper()
-	for deadline := time.Now().Add(6 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		lost := c.writer.writeErr()
 		if done() {
 			return
@@ -179,7 +179,7 @@ func (c *cluster) crash(pod string) {
 	c.writer.holdRolls.Store(true)
 	c.writer.awaitProgress()
 	c.do("k delete pod --grace-period 1 " + pod)
-	c.await("k exec " + pod + " -- /journalnode health --journals")
+	c.await("k logs " + pod + " | grep 'JournalNode is up'")
 	c.writer.awaitProgress()
 }
 
