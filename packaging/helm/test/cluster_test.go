@@ -115,7 +115,7 @@ func (c *cluster) until(what string, done func() bool) {
 // try runs a script, in which k stands for kubectl in the chart's namespace. It returns the output.
 func (c *cluster) try(script string) (string, error) {
 	c.t.Helper()
-	p := must(c.site.Shell("script", scratch, `{ set +x; } 2>/dev/null; k() { kubectl -n hdfs "$@"; }`+"\n"+script))(c.t)
+	p := must(c.site.Shell("script", scratch, `{ set +x +o pipefail; } 2>/dev/null; k() { kubectl -n hdfs "$@"; }`+"\n"+script))(c.t)
 	c.until("this has ended: "+script, func() bool { return !p.Running() })
 	return p.Result(c.t.Context())
 }

@@ -161,7 +161,7 @@ func (w *writer) awaitLostQuorum() {
 		c.t.Fatalf("that is not the loss of the quorum: %v", err)
 	}
 	w.failure.Store(nil)
-	c.await("[ $(k exec gojn-0 -- /journalnode status | grep -cE '^gojn-.* (ok|out|degraded) ') = 3 ] && ! k get pods | grep Terminating")
+	c.await("k get statefulset gojn -o 'jsonpath={.status.updatedReplicas}' | grep -x 3 && k get pods | grep -c Running | grep -x 3")
 	w.do("open")
 	last := must(strconv.ParseInt(w.do("read 1"), 10, 64))(c.t)
 	if acknowledged := w.acknowledged.Swap(last); last < acknowledged {
