@@ -16,6 +16,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -82,6 +83,12 @@ func TestServiceReadsBack(t *testing.T) {
 		if want := []string{path.Base(image), "edits_0000000000000000007-0000000000000000009.zst"}; !slices.Equal(read, want) {
 			t.Errorf("day %d: %q were read", day, read)
 		}
+		if w.wantSave("ok"); w.session.readBack.running != nil {
+			t.Errorf("day %d: the reading goes on", day)
+		}
+		w.session.readBack.err = syscall.EACCES // as if of a file that is no longer needed
+		w.round("the backup cannot be read back")
+		w.round("ok")
 		read = nil
 		w.letTimePass(readBackInterval)
 	}
@@ -140,6 +147,22 @@ func TestSingleRunOnFailingDisk(t *testing.T) {
 	w.store = watchedStore{w.store, func(string) error { return syscall.EIO }}
 	if w.wantSave("files of the backup are still corrupt"); !w.saved.Unsafe || !w.saved.UpTo.IsZero() {
 		t.Errorf("%+v", w.saved)
+	}
+}
+
+// A failedStore can neither read nor list.
+type failedStore struct{ watchedStore }
+
+func (failedStore) List(string) ([]string, error) { return nil, syscall.EIO }
+
+// TestFailedDiskIsNoCorruption: a read error is blamed on a file only while the rest of the target works.
+func TestFailedDiskIsNoCorruption(t *testing.T) {
+	w := newFixture(t).setCluster(0, ".1.")
+	w.wantSave("ok")
+	c := mustOpenChain(t, w.Target)
+	c.store = failedStore{watchedStore{w.store, func(string) error { return syscall.EIO }}}
+	if result := readFiles(t.Context(), c, []*Entry{errtest.Value(c.readEntry(1))(t)}, io.Discard, noProgress); result.err == nil {
+		t.Errorf("%+v", result)
 	}
 }
 

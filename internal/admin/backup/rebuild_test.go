@@ -2,14 +2,20 @@ package backup
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs/memfs"
 )
@@ -198,10 +204,16 @@ func TestHealingWaitsForDataNode(t *testing.T) {
 		}
 		return nil
 	}}
+	w.session = new(Session)
 	w.wantSave("the backup's entry 3 is corrupt, and is not repaired")
 	w.store = working
+	w.wantSave("the backup's entry 3 is corrupt, and is not repaired") // The same session waits before it reads everything again.
+	w.session.postponed.at = time.Now().Add(-recheckInterval)
 	w.wantSave("ok")
 	w.wantHealthy("[0-14]")
+	if images := errtest.Value(w.Catalog(t.Context(), "ns1"))(t).Spans()[0].images; len(images) != 3 {
+		t.Errorf("%d images are left", len(images))
+	}
 }
 
 // TestHealingTakesNoOtherContent: healing never turns a file with other content into a valid entry.
@@ -314,4 +326,133 @@ func TestHealingOnFailingDisk(t *testing.T) {
 	if n := len(mustOpenChain(t, w.Target).setAside); n != 5 {
 		t.Errorf("%d entries are set aside", n)
 	}
+}
+
+// rebuildFrom returns the rebuild of the entries from a number on, before it has examined them.
+func (w *fixture) rebuildFrom(number int) *rebuild {
+	c := mustOpenChain(w.T, w.Target)
+	r := &rebuild{chain: c, live: NewLiveCluster(w.source(), Identity{})}
+	nodetest.Must(w.T, r.findStart(number))
+	_, err := r.live.poll(w.Context(), func(*nameNode) bool { return true })
+	nodetest.Must(w.T, errors.Join(err, r.listOldEntries()))
+	return r
+}
+
+// unlocked lets the cluster answer until the test ends.
+func (w *fixture) unlocked() *fixture {
+	w.session = new(Session)
+	w.Unlock()
+	w.Cleanup(w.Lock)
+	return w
+}
+
+// TestRebuildChoosesSegments: the new entries continue the kept ones unless the old entries show a gap, and reach the old ones' end.
+func TestRebuildChoosesSegments(t *testing.T) {
+	w := newFixture(t)
+	w.setCluster(0, ".1.").wantSave("ok")
+	w.setCluster(0, ".1. .2. .3. .").unlocked()
+	segment := func(number int, first, last, contiguousFrom storage.TxID) *oldEntry {
+		return &oldEntry{Entry: Entry{Number: number, Range: txids(first, last), ContiguousFrom: contiguousFrom}}
+	}
+	image := &oldEntry{Entry: Entry{Number: 1, Range: txids(3, 3), Origin: new(Origin)}}
+	for _, c := range []struct {
+		from int
+		old  []*oldEntry
+		want string
+	}{
+		{1, []*oldEntry{image, segment(2, 4, 6, 0)}, "4 [4-6] <nil>"},
+		{3, []*oldEntry{segment(3, 7, 9, 0)}, "7 [7-9] <nil>"},
+		{3, []*oldEntry{segment(4, 7, 9, 0)}, "1 [4-6 7-9] <nil>"},
+		{3, []*oldEntry{segment(5, 10, 10, 1)}, "1 [4-6 7-9 10-10] <nil>"},
+		{3, []*oldEntry{segment(6, 11, 11, 1)}, "0 [] the JournalNodes have no segment that starts at txid 11"},
+		{3, []*oldEntry{segment(3, 4, 6, 1), segment(4, 10, 10, 10)}, "0 [] the entries from 3 on contain a gap"},
+	} {
+		r := w.rebuildFrom(c.from)
+		r.old = c.old
+		from, segments, err := r.chooseSegments(t.Context(), c.old[len(c.old)-1].Last, nil)
+		if got := fmt.Sprint(from, " ", segments, " ", err); got != c.want {
+			t.Errorf("%s, want %s", got, c.want)
+		}
+	}
+}
+
+// TestRebuildDropsOnlyReplaceableImages: without kept entries, an image of unknown origin may go only if a NameNode offers its txid.
+func TestRebuildDropsOnlyReplaceableImages(t *testing.T) {
+	w := newFixture(t).setCluster(3, ".1.").unlocked()
+	for txid, wantLoss := range map[storage.TxID]bool{3: false, 0: true} {
+		r := w.rebuildFrom(1)
+		r.old = []*oldEntry{{Entry: Entry{Range: txids(txid, txid), Origin: new(Origin)}}}
+		if _, err := r.chooseImages(t.Context(), 1); errors.As(err, new(lossError)) != wantLoss {
+			t.Errorf("image %d: %v", txid, err)
+		}
+	}
+}
+
+// TestRebuildExamines: a NameNode vouches for its image, the remains of entry.json only for the links that they contain, and an
+// empty file for nothing. A file that may not be read is not taken for a corrupt one.
+func TestRebuildExamines(t *testing.T) {
+	w := withOlderImages(t)
+	fifth := errtest.Value(mustOpenChain(t, w.Target).readEntry(5))(t)
+	w.damage(entryPath(5, entryFile), "gone")
+	nodetest.Must(t, filestore.WriteText(w.store, entryPath(5, ""), entryFile, fifth.SHA256))
+	w.damage(entryPath(7, entryFile), "gone")
+	r := w.unlocked().rebuildFrom(5)
+	nodetest.Must(t, r.examine(t.Context()))
+	if r.old[0].proven || !r.old[2].proven {
+		t.Errorf("image 3 is proven: %t; image 6: %t", r.old[0].proven, r.old[2].proven)
+	}
+
+	w.replaceData(imagePath(7, 6), nil)
+	r = w.rebuildFrom(7)
+	if err := r.examine(t.Context()); err != nil || r.old[0].dataErr == nil {
+		t.Errorf("an empty image: %v, %v", err, r.old[0].dataErr)
+	}
+	w.store = watchedStore{w.store, func(string) error { return syscall.EACCES }}
+	if err := w.rebuildFrom(7).examine(t.Context()); !errors.Is(err, syscall.EACCES) {
+		t.Errorf("an image that may not be read: %v", err)
+	}
+}
+
+// TestRebuildLinksOnlyTheNextTail: a tail is not linked to a segment that ends before its predecessor.
+func TestRebuildLinksOnlyTheNextTail(t *testing.T) {
+	w := withOlderImages(t)
+	nodetest.Must(t, w.store.RemoveAll(entryPath(6, "")))
+	nodetest.Must(t, w.unlocked().rebuildFrom(3).run(t.Context(), "/saved/new"))
+	if names, err := w.store.List("/saved/new"); err != nil || slices.Contains(names, "tail") {
+		t.Errorf("%q, %v", names, err)
+	}
+}
+
+// TestHealingOfSpecialChains: a backup also heals if it has no segment, has been pruned, or has lost its last entry's files altogether.
+func TestHealingOfSpecialChains(t *testing.T) {
+	w := newFixture(t).setCluster(0, ".12+")
+	w.wantSave("ok")
+	w.damage(entryPath(1, entryFile), "changed")
+	w.wantSave("ok")
+	w.wantHealthy("[0-3]")
+
+	w = newFixture(t)
+	w.setCluster(0, ".1.").wantSave("ok")
+	w.setCluster(6, ".1. .2. .3.").wantSave("ok")
+	w.setCluster(6, ".1. .2. .3. .4.").wantSave("ok")
+	errtest.Value(prune(t, w.Target, 100))(t)
+	w.damage(entryPath(6, entryFile), "gone")
+	w.damage(entryPath(6, txids(10, 12).Segment().Name+".zst"), "gone")
+	w.wantSave("ok")
+	w.wantHealthy("[6-12]")
+
+	c := mustOpenChain(t, w.Target)
+	for _, number := range c.numbers {
+		nodetest.Must(t, w.store.RemoveAll(c.entryDir(number)))
+	}
+	w.wantSave("failed")
+}
+
+// TestHealingInOwnNamespace: an existing backup there is healed, although a new one would be refused.
+func TestHealingInOwnNamespace(t *testing.T) {
+	w := withOlderImages(t)
+	w.nameNodes = []string{errtest.Value(configuredNameNodes(t.Context(), w.Admin, w.Admin.Journals[0]))(t)[0].rpcAddress}
+	w.damage(entryPath(3, entryFile), "cut")
+	w.wantSave("the backup is not safe")
+	w.wantHealthy("[0-14]")
 }

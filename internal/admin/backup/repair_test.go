@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin/backup/filestore"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -81,6 +82,56 @@ func TestSaveRepairsOnlyWithSameContent(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestFileLooksIntact: a file is read only if it has neither the recorded size nor the size with which it was last verified.
+func TestFileLooksIntact(t *testing.T) {
+	w := newFixture(t).setCluster(0, ".1.")
+	w.wantSave("ok")
+	reads := 0
+	w.store = watchedStore{w.store, func(string) error { reads++; return nil }}
+	s := &saver{Session: new(Session), live: new(LiveCluster), chain: mustOpenChain(t, w.Target)}
+	e := errtest.Value(s.chain.readEntry(1))(t)
+	want := func(recordedSize int64, intact bool, wantReads int) {
+		t.Helper()
+		e.CompressedSize, reads = recordedSize, 0
+		if got, err := s.fileLooksIntact(t.Context(), e); got != intact || err != nil || reads != wantReads {
+			t.Errorf("intact %t after %d reads: %v", got, reads, err)
+		}
+	}
+	size := e.CompressedSize
+	want(size, true, 0)
+	want(0, true, 0) // Earlier versions recorded none.
+	want(size+1, true, 1)
+	want(size+1, true, 0)
+	w.damage(s.dataFilePath(e), "cut")
+	want(size, false, 1)
+	w.damage(s.dataFilePath(e), "gone")
+	nodetest.Must(t, filestore.WriteText(w.store, "/", s.dataFilePath(e), ""))
+	want(0, false, 1)
+
+	s.damaged = []*Entry{{Origin: new(Origin), CompressedSize: 5}}
+	if repaired, err := s.repairImage(&Entry{CompressedSize: 6}, "/download"); repaired || err != nil {
+		t.Errorf("an image was replaced by one of another size: %v", err)
+	}
+}
+
+// TestOneRoundRepairsAllNeededFiles: that includes an image and a segment together, but not a segment that ends at the image.
+func TestOneRoundRepairsAllNeededFiles(t *testing.T) {
+	w := newFixture(t).setCluster(6, ".1. .2.")
+	w.wantSave("ok")
+	w.damage(entryPath(2, txids(4, 6).Segment().Name+".zst"), "gone")
+	if w.wantSave("ok"); len(w.saved.Notes) > 0 {
+		t.Errorf("%q", w.saved.Notes)
+	}
+
+	w = newFixture(t).setCluster(0, ".1.")
+	w.wantSave("ok")
+	w.damage(entryPath(1, txids(1, 3).Segment().Name+".zst"), "gone")
+	w.damage(imagePath(2, 0), "gone")
+	w.runContinuously(func(string) error { return nil })
+	w.round("ok")
+	w.wantHealthy("[0-3]")
 }
 
 // damage removes a file of the backup, cuts it short, or changes one of its bytes.

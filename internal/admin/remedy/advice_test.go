@@ -46,6 +46,17 @@ func TestAdvice(t *testing.T) {
 	admintest.Compare(t, "testdata/advice.txtar", func(s admintest.Scenario) []string { return Advise(factsOf(s)).Lines() })
 }
 
+// TestNeedsDirs: the nodes are asked for their directories only if a step or a question needs one.
+func TestNeedsDirs(t *testing.T) {
+	for scenario, want := range map[string]bool{"jn3 restarted": false, "jn123 formatted": false, "jn3 fault=unreadable": true,
+		"jn3 fault=unreadable Peer=gojn-2.hdfs.svc": true} {
+		d, facts := factsOf(admintest.Parse(scenario))
+		if facts.Dirs = nil; Advise(d, facts).NeedsDirs() != want {
+			t.Errorf("%s: want %t", scenario, want)
+		}
+	}
+}
+
 func TestAdviceAsJSON(t *testing.T) {
 	for scenario, want := range map[string]string{
 		"":                `{"next":[]}`,

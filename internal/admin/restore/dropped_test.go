@@ -11,6 +11,7 @@ import (
 
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/editops"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -123,6 +124,7 @@ func TestDroppedOperation(t *testing.T) {
 
 		// Each file counts once, however often it is written.
 		{"delete:/d add:/a add_block:/a close:/a rename_old:/a:/b append:/b close:/b add:/a", "gone.* At least 2 files that were "},
+		{"delete:/d rename_old:/open:/moved close:/moved", "gone.* At least 1 file "},
 		{"delete:/d add_block:/open close:/open append:/old add_block:/old close:/closed mkdir:/m", "gone.* At least 3 files "},
 	} {
 		t.Run(c[0], func(t *testing.T) { saveOperations(t, c[0]).wantFirstWarning("1", c[1]) })
@@ -167,6 +169,18 @@ func TestLaterFilesInAllSegments(t *testing.T) {
 	w.wantFirstWarning("2", "gone.* At least 4 files .* after txid 2 ")
 	w.Target = memTarget(deniedFS{w.mem, regexp.MustCompile("edits_0*6-"), syscall.EIO, new(int)})
 	w.wantFirstWarning("2", "gone.* At least 2 files ")
+
+	// The count gives up after five later segments that cannot be read. Each segment has three txids.
+	w = saveOperations(t, strings.Fields("add:/a add:/b add:/c add:/d add:/e add:/f add:/g")...)
+	for _, c := range []struct {
+		txid   storage.TxID
+		denied string
+		want   int
+	}{{0, "none", 7}, {0, "1|4|7|10|13", 0}, {3, "1|4|7|10|13", 2}} {
+		w.Target = memTarget(deniedFS{w.mem, regexp.MustCompile("edits_0*(" + c.denied + ")-"), syscall.EIO, new(int)})
+		saved := catalog{errtest.Value(w.Catalog(t.Context(), "ns1"))(t)}
+		wantEqual(t, c.want, (&Plan{TxID: c.txid}).countLaterFiles(t.Context(), saved))
+	}
 }
 
 func TestKeptJournalNeedsNoConfirmation(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
 	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
@@ -26,6 +27,8 @@ type fixture struct {
 	*backup.Target
 	*backuptest.Cluster
 	mem *memfs.Mem
+	// changePoll, if not nil, changes what each poll returns.
+	changePoll func(admin.Quorum) (admin.Quorum, error)
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -48,7 +51,14 @@ func twoImages(t *testing.T) *fixture {
 }
 
 func (w *fixture) source() backup.Source {
-	return backup.Source{Cluster: w.Admin, Journal: w.Admin.Journals[0], Poll: w.Poll, PollAgain: w.PollAgain, Timeout: time.Minute}
+	poll := func() (admin.Quorum, error) {
+		q, err := w.Poll()
+		if w.changePoll != nil {
+			return w.changePoll(q)
+		}
+		return q, err
+	}
+	return backup.Source{Cluster: w.Admin, Journal: w.Admin.Journals[0], Poll: poll, PollAgain: w.PollAgain, Timeout: time.Minute}
 }
 
 // wantSave runs a backup. Its problems, or "ok" if there are none, must begin with prefix.

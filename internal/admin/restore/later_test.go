@@ -36,6 +36,8 @@ func TestLaterBackup(t *testing.T) {
 		{target: "/b", backups: "/b/@1", want: "refuses /b/@1"},
 		{target: "/b", backups: "/b/@1 /b/@2", want: "refuses /b/@2"},
 		{target: "/b", backups: "/b/@1 /b/@1/@3 /b/@2", want: "refuses /b/@1/@3"},
+		{target: "/b", backups: "/b/@3 /b/@1/@2", want: "refuses /b/@3"},
+		{target: "/b", backups: "/b/@2 /b/@1/@2", want: "refuses /b/@2"},
 		{target: "/b", backups: "/b/@1/@2", want: "refuses /b/@1/@2"},
 		{target: "/my b", want: "refuses '/my b/@1'", backups: "/my_b/@1"},
 		{target: "/b/@1", backups: "/b /b/@2", want: "refuses /b/@2"},

@@ -118,16 +118,13 @@ func findEndAndGap(ctx context.Context, live *backup.LiveCluster, next storage.T
 		live.ProbeSegment(ctx, e.First)
 		live.ProbeSegment(ctx, e.Last+1)
 	}
-	live.ProbeSegmentsFrom(ctx, next)
-	for _, r := range live.Quorum.Segments() {
-		if r.First <= next {
-			next = max(next, r.Last+1)
-			live.ProbeSegmentsFrom(ctx, next)
-		}
-	}
-	for _, r := range live.Quorum.Segments() { // repeat with the segments that probing has just found
-		if r.First <= next {
-			next = max(next, r.Last+1)
+	for probed := storage.InvalidTxID; probed != next; { // A probe may find the segments that follow those known so far.
+		probed = next
+		live.ProbeSegmentsFrom(ctx, next)
+		for _, r := range live.Quorum.Segments() {
+			if r.First <= next {
+				next = max(next, r.Last+1)
+			}
 		}
 	}
 	var newest storage.TxID // first txid of the newest segment

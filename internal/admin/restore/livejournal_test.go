@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
 	"gojn/internal/testing/backuptest"
 	"gojn/internal/testing/nodetest"
@@ -22,6 +23,16 @@ func TestJournalUse(t *testing.T) {
 			}
 		}
 	}
+	unlisted := all(func(n *backuptest.JournalNode) { n.Unlisted = true })
+	endHidden := func(w *fixture) {
+		unlisted(w)
+		w.changePoll = func(q admin.Quorum) (admin.Quorum, error) {
+			for i := range q.Nodes {
+				q.Nodes[i].Last = 0
+			}
+			return q, nil
+		}
+	}
 	for _, tt := range []struct {
 		name, log    string
 		change       func(*fixture)
@@ -30,14 +41,13 @@ func TestJournalUse(t *testing.T) {
 		{"the same", ".1. .2. ..", nil, "8 kept", "[]"},
 		{"longer", ".1. .2. .. .3.", nil, "8 kept", "[]"},
 		{"purged up to the fsimage", "___ .2. .. .3.", nil, "8 kept", "[]"},
-		{"Java's without lists", ".1. .2. .. .3.", all(func(n *backuptest.JournalNode) { n.Unlisted = true }), "8 kept", "[]"},
+		{"Java's without lists", ".1. .2. .. .3.", unlisted, "8 kept", "[]"},
 		{"one is down", ".1. .2. .. .3.", func(w *fixture) { w.Nodes[0].Down = true }, "8 kept", "[]"},
 		{"two are down", ".1. .2. .. .3.", func(w *fixture) { w.Nodes[0].Down, w.Nodes[1].Down = true, true }, "refused", "use --to 8"},
 		{"all are down", ".1. .2. .. .3.", all(func(n *backuptest.JournalNode) { n.Down = true }), "8 unknown", "jn0: down"},
 		{"a gap after the backup", ".1. .2. .. ___ .4.", nil, "refused", "no node has txid 9"},
 		{"a gap after the fsimage", "___ ___ .. .3.", nil, "refused", "no node has txid 4"},
-		{"a gap, without lists", ".1. .2. .. ___ .4.", all(func(n *backuptest.JournalNode) { n.Unlisted = true }),
-			"refused", "no node has txid 9"},
+		{"a gap, without lists", ".1. .2. .. ___ .4.", unlisted, "refused", "no node has txid 9"},
 		{"another history", ".1. .7. .. .3.", nil, "8 replaced", "transactions in segment 4-6"},
 		{"another history on one", ".1. .2. .. .3.",
 			func(w *fixture) { w.Nodes[2].Segments[txids(4, 6)] = backuptest.EncodeSegment(4, ".7.") },
@@ -45,6 +55,18 @@ func TestJournalUse(t *testing.T) {
 		{"a different namespace", ".1. .2. ..", all(func(n *backuptest.JournalNode) { n.Foreign = true }),
 			"8 replaced", "a different namespace"},
 		{"shorter", ".1. .2.", nil, "8 replaced", "the journal ends at txid 6"},
+		{"shorter, without lists", ".1. .2.", unlisted, "8 replaced", "the journal ends at txid 6"},
+		{"its end is not known", "___ ___ __ ___ .4.", endHidden, "8 kept", ""},
+		{"a gap that only a probe shows", "___ ___ __ .3.", endHidden, "refused", "no node has txid 4"},
+		{"the last edit is not served", ".1. .2. .. .+", all(func(n *backuptest.JournalNode) { n.Unlisted, n.OpenContent = true, nil }),
+			"refused", "no node has txid 9"},
+		{"another history on one, and no more edits", ".1. .2. ..",
+			func(w *fixture) { w.Nodes[2].Segments[txids(4, 6)] = backuptest.EncodeSegment(4, ".7.") }, "refused", "jn2"},
+		{"corrupt on all", ".1. .2. ..", all(func(n *backuptest.JournalNode) { n.Segments[txids(7, 8)] = []byte("?") }),
+			"refused", "cannot be compared"},
+		{"no poll works", ".1. .2. ..", func(w *fixture) {
+			w.changePoll = func(admin.Quorum) (admin.Quorum, error) { return admin.Quorum{}, errors.New("no ticket") }
+		}, "8 unknown", "no ticket"},
 		{"empty", "", nil, "8 replaced", "namespace.]"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -57,6 +79,21 @@ func TestJournalUse(t *testing.T) {
 			w.wantPlan("8", "8 replaced", "namespace.]")
 		})
 	}
+}
+
+// TestJournalUse_OtherBackups: the edits after a gap in the backup are compared too. A corrupt segment up to the fsimage does not matter.
+func TestJournalUse_OtherBackups(t *testing.T) {
+	w := newFixture(t)
+	w.setCluster(0, ".1.").wantSave("ok")
+	w.setCluster(6, "______ .3.").wantSave("gap")
+	w.setCluster(6, "______ .7.").wantPlan("latest", "9 replaced", "transactions in segment 7-9")
+
+	w = newFixture(t)
+	w.setCluster(6, ".1. .2.").wantSave("ok")
+	for _, n := range w.Nodes {
+		n.Segments[txids(4, 6)] = []byte("?")
+	}
+	w.wantPlan("latest", "6 kept", "")
 }
 
 func TestJournalUse_NoSiteFiles(t *testing.T) {
@@ -92,6 +129,11 @@ func TestJournalUse_Tail(t *testing.T) {
 		p, err := w.plan("latest")
 		nodetest.Must(t, err)
 		nodetest.Must(t, p.Write(t.Context(), noProgress))
+		for _, file := range []string{p.Script, p.Dir + "/current/VERSION"} {
+			if text, err := os.ReadFile(file); len(text) == 0 {
+				t.Errorf("%q: %s is empty: %v", tt.log, file, err)
+			}
+		}
 		wantEqual(t, len(p.entries)-1, p.Segments)
 		got, _ := os.ReadFile(p.Dir + "/current/" + txids(4, 6).Segment().Name)
 		if (string(got) == string(backuptest.EncodeSegment(4, ".23"))) == (p.Use == JournalKept) {

@@ -4,14 +4,20 @@ import (
 	"context"
 	"crypto/md5"
 	"fmt"
+	"io"
 	"os"
 	"path"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/admin/backup"
+	"gojn/internal/base/compat"
 	"gojn/internal/testing/backuptest"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs/memfs"
@@ -81,4 +87,27 @@ func TestPlanChoosesImage(t *testing.T) {
 	if p, err := w.plan("7"); err != nil || p.Image != 0 || p.Segments != 3 || len(p.Warnings) != 5 {
 		t.Errorf("without that image: %+v, %v", p, err)
 	}
+}
+
+// TestRefusalsNameTheirCause: a txid counts as too early only if the backup is intact and can restore later ones.
+func TestRefusalsNameTheirCause(t *testing.T) {
+	w := newFixture(t)
+	w.setCluster(6, ".1. .2. .3.").wantSave("ok")
+	c, empty := catalog{errtest.Value(w.Catalog(t.Context(), "ns1"))(t)}, catalog{new(backup.Catalog)}
+	c.Problems = []string{"a file is corrupt"}
+	for _, err := range []error{c.refuseTxID(2, Point{}), empty.refuseTxID(2, Point{}), empty.refuseTxID(2, Point{latest: true})} {
+		if !strings.Contains(err.Error(), "has no fsimage at or below txid 2") {
+			t.Error(err)
+		}
+	}
+	for want, skipped := range map[string]int{"EOF": 1, "EOF (and 2 more files that cannot be read)": 3} {
+		empty.Skipped = slices.Repeat([]error{io.EOF}, skipped)
+		wantEqual(t, want, empty.preferAccessError(empty.refuseTxID(2, Point{})).Error())
+	}
+}
+
+// TestScriptKnowsTheRelease: the script is written for the release of the last NameNode that has reported one.
+func TestScriptKnowsTheRelease(t *testing.T) {
+	images := []*backup.Entry{{Origin: &backup.Origin{Release: "2.7.7"}}, {Origin: new(backup.Origin)}}
+	wantEqual(t, compat.VersionOf("2.7.7"), newScript(catalog{&backup.Catalog{Runs: [][]*backup.Entry{images}}}, images[1]).release)
 }

@@ -32,7 +32,7 @@ spec:
       volumes: [{name: conf, configMap: {name: conf}}]
       containers:
         - name: hdfs-journalnode
-          image: java
+          image: java:1
           command: [/entrypoint.sh]
           volumeMounts:
             - {name: data, mountPath: /hadoop/dfs/journal, subPath: journal}

@@ -34,7 +34,7 @@ spec:
       securityContext: {fsGroup: 1000}
       containers:
         - name: journalnode
-          image: java
+          image: java:1
           command: [/bin/bash, -c]
           args: [a script that copies the site files and starts Java]
           env: [{name: HADOOP_CONF_DIR, value: /stackable/config/journalnode}]
