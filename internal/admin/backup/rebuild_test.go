@@ -435,7 +435,7 @@ func TestHealingOfSpecialChains(t *testing.T) {
 	w.setCluster(0, ".1.").wantSave("ok")
 	w.setCluster(6, ".1. .2. .3.").wantSave("ok")
 	w.setCluster(6, ".1. .2. .3. .4.").wantSave("ok")
-	errtest.Value(w.Prune(t.Context(), "ns1", 0, time.Now()))(t)
+	errtest.Value(w.Prune(t.Context(), "ns1", -time.Since(time.Unix(0, 0)), time.Now()))(t) // The edits are from 1970.
 	w.damage(entryPath(6, entryFile), "gone")
 	w.damage(entryPath(6, txids(10, 12).Segment().Name+".zst"), "gone")
 	w.wantSave("ok")

@@ -48,3 +48,14 @@ func withHiddenWriter(d diagnose.Diagnosis) (_ diagnose.Diagnosis, doubt string)
 	}
 	return d, ""
 }
+
+// IsAbandoned reports whether a journal whose NameNodes are not known has no quorum left to wait for, as in a Kubernetes namespace that
+// is being deleted. Most nodes must be unreachable. That may only be the caller's network, so the remaining nodes must also have gone
+// without a call for longer than an idle NameNode would allow.
+func IsAbandoned(d diagnose.Diagnosis) bool {
+	mayHaveWriter := func(n diagnose.Node) bool {
+		return n.Reachable && (n.Health == nil || n.Health.LastCall != nil && n.Since(n.Health.LastCall.At) < admin.DefaultLongestSilence)
+	}
+	reachable := d.Count(func(n diagnose.Node) bool { return n.Reachable })
+	return len(d.NameNodes) == 0 && reachable > 0 && reachable < d.Majority && d.Count(mayHaveWriter) == 0
+}

@@ -47,11 +47,17 @@ func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnos
 	verdicts, err := restart.CheckSelected(journals, name, func(n diagnose.Node) bool {
 		return slices.ContainsFunc(local, func(self admin.Node) bool { return self.Peer == n.Peer })
 	})
-	if allHostsRemoved(journals) {
-		for i := range verdicts {
-			verdicts[i].Safe = true
-			verdicts[i].Reason = "none of the nodes' host names exists in DNS any more"
-		}
+	var reason string
+	switch {
+	case allHostsRemoved(journals):
+		reason = "none of the nodes' host names exists in DNS any more"
+	case !slices.ContainsFunc(journals, func(d diagnose.Diagnosis) bool { return !restart.IsAbandoned(d) }):
+		reason = "most nodes are gone, and no NameNode calls the others any more"
+	default:
+		return verdicts, err
+	}
+	for i := range verdicts {
+		verdicts[i].Safe, verdicts[i].Needed, verdicts[i].Reason = true, false, reason
 	}
 	return verdicts, err
 }

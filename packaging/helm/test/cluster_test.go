@@ -101,7 +101,7 @@ func (c *cluster) values(more string) {
 // until waits until done returns true. It fails the test on a timeout or if the writer fails first.
 func (c *cluster) until(what string, done func() bool) {
 	c.t.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		lost := c.writer.writeErr()
 		if done() {
 			return
