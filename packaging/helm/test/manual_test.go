@@ -156,7 +156,7 @@ func TestOtherCharts(t *testing.T) {
 		w.stop()
 		w.driver.Kill()
 		c.writer = nil
-		c.do("k delete statefulset jn --cascade orphan; k delete pods --all --grace-period 1; kubectl delete namespace hdfs")
+		c.do("k delete statefulset jn --cascade=orphan; k delete pods --all --grace-period 1; kubectl delete namespace hdfs")
 	}
 }
 
