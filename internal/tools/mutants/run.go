@@ -22,9 +22,9 @@ import (
 // slowThreshold is the CPU time at or above which a test is considered slow.
 const slowThreshold = 250 * time.Millisecond
 
-// mountingTests matches the tests that mount file systems. They are skipped, because a mutant that crashed them would leave
-// the mounts behind.
-var mountingTests = regexp.MustCompile(`^(TestBlockDeviceThatRefusesWrites|TestPromisesOnFullFileSystems)$`)
+// omittedTests matches the tests that mount file systems, which a mutant that crashed them would leave behind, and the test whose browser
+// does not start in confinement.
+var omittedTests = regexp.MustCompile(`^(TestBlockDeviceThatRefusesWrites|TestPromisesOnFullFileSystems|TestPage_Browser)$`)
 
 // A test identifies a test function and holds its measurements from a run without a mutant.
 type test struct {
@@ -91,7 +91,7 @@ func measure(tested []string, names *regexp.Regexp, bin string) ([]test, error) 
 			return nil, fmt.Errorf("listing the tests of %s: %w", dir, err)
 		}
 		for name := range strings.FieldsSeq(string(listed)) {
-			if mountingTests.MatchString(name) || !names.MatchString(name) {
+			if omittedTests.MatchString(name) || !names.MatchString(name) {
 				continue
 			}
 			tests = append(tests, test{Dir: dir, Name: name, CPU: time.Minute})

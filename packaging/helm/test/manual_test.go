@@ -144,10 +144,9 @@ func TestOtherCharts(t *testing.T) {
 	for name, overrides := range map[string]any{"stackable": role.PodOverrides, "kubernetes-hdfs": template} {
 		patch := map[string]any{"spec": map[string]any{"replicas": 3, "template": overrides}}
 		check(t, os.WriteFile(scratch+"/patch.yaml", must(yaml.Marshal(patch))(t), 0o644))
-		const rolledOut = "\nk rollout status statefulset jn"
+		const rolledOut = "\nk rollout status statefulset jn; until getent hosts jn-{0,1,2}.jn" + domain + "; do sleep 1; done"
 		c.do("kubectl create namespace hdfs; k apply -f packaging/helm/test/testdata/" + name + ".yaml\n" +
 			"k patch statefulset jn --patch-file patch.yaml" + rolledOut)
-		c.await("getent hosts jn-{0,1,2}.jn" + domain)
 		w := c.startWriterOn("conf", 0)
 		c.do("k rollout restart statefulset jn" + rolledOut)
 		w.awaitProgress()
