@@ -49,13 +49,14 @@ func withHiddenWriter(d diagnose.Diagnosis) (_ diagnose.Diagnosis, doubt string)
 	return d, ""
 }
 
-// IsAbandoned reports whether a journal whose NameNodes are not known has no quorum left to wait for, as in a Kubernetes namespace that
-// is being deleted. Most nodes must be unreachable. That may only be the caller's network, so the remaining nodes must also have gone
-// without a call for longer than an idle NameNode would allow.
+// IsAbandoned reports whether a journal whose NameNodes are not known has no writer left to wait for, as in a Kubernetes namespace that
+// is being deleted. A node must have been stopped, and the others must have gone without a call for longer than a standby's rolls would
+// allow. A silent host does not count, because the standby may have died with it.
 func IsAbandoned(d diagnose.Diagnosis) bool {
+	isStopped := func(n diagnose.Node) bool { return n.ConnectionRefused || n.NoSuchHost }
+	isReachable := func(n diagnose.Node) bool { return n.Reachable }
 	mayHaveWriter := func(n diagnose.Node) bool {
 		return n.Reachable && (n.Health == nil || n.Health.LastCall != nil && n.Since(n.Health.LastCall.At) < admin.DefaultLongestSilence)
 	}
-	reachable := d.Count(func(n diagnose.Node) bool { return n.Reachable })
-	return len(d.NameNodes) == 0 && reachable > 0 && reachable < d.Majority && d.Count(mayHaveWriter) == 0
+	return len(d.NameNodes) == 0 && d.Count(isStopped) > 0 && d.Count(isReachable) > 0 && d.Count(mayHaveWriter) == 0
 }

@@ -173,15 +173,15 @@ func TestHiddenWriter(t *testing.T) {
 // TestIsAbandoned: the last nodes may stop once they have had no call for four minutes, unless the NameNodes could be asked.
 func TestIsAbandoned(t *testing.T) {
 	for scenario, want := range map[string]bool{
-		"namenodes; jn1 quiet Health.LastCall.At=4m; jn23 down":                   true,
-		"namenodes; jn1 quiet Health.LastCall.At=239s; jn23 down":                 false,
-		"namenodes; jn1 quiet Health.LastCall=; jn23 silent":                      true,
-		"nodes 5; namenodes; jn12 quiet; jn345 down":                              true,
-		"nodes 5; namenodes; jn12 quiet; jn2 Health.LastCall.At=1s; jn345 silent": false,
-		"namenodes; jn12 quiet; jn3 down":                                         false,
-		"namenodes; jn1 Kind=java; jn23 down":                                     false,
-		"namenodes; jn123 silent":                                                 false,
-		"jn1 quiet; jn23 down":                                                    false,
+		"namenodes; jn1 quiet Health.LastCall.At=4m; jn23 down":              true,
+		"namenodes; jn1 quiet Health.LastCall.At=239s; jn23 down":            false,
+		"namenodes; jn12 quiet Health.LastCall=; jn3 silent NoSuchHost=true": true,
+		"namenodes; jn12 quiet; jn3 down":                                    true,
+		"namenodes; jn12 quiet; jn2 Health.LastCall.At=1s; jn3 down":         false,
+		"namenodes; jn12 quiet; jn3 silent":                                  false,
+		"namenodes; jn1 Kind=java; jn23 down":                                false,
+		"namenodes; jn123 down":                                              false,
+		"jn1 quiet; jn23 down":                                               false,
 	} {
 		if IsAbandoned(diagnose.Journal(admintest.Parse(scenario).Journals[0])) != want {
 			t.Errorf("%s: want %t", scenario, want)

@@ -52,7 +52,7 @@ func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnos
 	case allHostsRemoved(journals):
 		reason = "none of the nodes' host names exists in DNS any more"
 	case !slices.ContainsFunc(journals, func(d diagnose.Diagnosis) bool { return !restart.IsAbandoned(d) }):
-		reason = "most nodes are gone, and no NameNode calls the others any more"
+		reason = "a node is stopped, and no NameNode calls the others any more"
 	default:
 		return verdicts, err
 	}

@@ -49,7 +49,7 @@ func TestDisruptions(t *testing.T) {
 	w.verify()
 
 	w.stop()
-	c.do("kubectl delete namespace hdfs") // The last pod waits until four minutes have passed without a call.
+	c.do("kubectl delete namespace hdfs") // The last pods wait until four minutes have passed without a call.
 }
 
 // TestGuards: the readiness probe protects a rollout even without the preStop hook. With neither, the writer loses its quorum, as it does
