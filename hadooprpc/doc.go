@@ -41,7 +41,7 @@
 // # The life of a call in the server
 //
 //   - conn.readFrame reserves memory for the frame and reads it (frame.go, memory.go).
-//   - conn.handleFrame parses the headers (request.go) and the parameter (call.go, decode.go). Large fields of the
+//   - conn.handleFrame parses the headers (request.go, permit.go) and the parameter (call.go, decode.go). Large fields of the
 //     parameter alias the frame, so parsing does not copy a batch of edits.
 //   - conn.readCalls normally runs the call on the goroutine that read it. If the call is slow, another goroutine takes
 //     over reading (conn.go, calltimer.go).

@@ -101,6 +101,32 @@ func TestConfine(t *testing.T) {
 	}
 }
 
+// TestRestrict: each call is checked, also one that repeats the last. A first call without a header matches no earlier one.
+func TestRestrict(t *testing.T) {
+	s := newTestServer(map[string]handler{"echo": echo})
+	s.Restrict = func(hadooprpc.Identity) func(string, string) error {
+		answers := []error{nil, errors.New("no more")}
+		return func(string, string) (err error) {
+			err, answers = answers[0], answers[1:]
+			return err
+		}
+	}
+	l := rpctest.Serve(t, s)
+	r := dialRaw(t, l)
+	r.send([]byte(simplePreamble), contextFrame("joe", ""))
+	for i, want := range []string{"", "no more"} {
+		r.send(callFrame(int32(i), "echo", "x"))
+		if h, _ := r.readResponse(); h.GetErrorMsg() != want {
+			t.Errorf("call %d: %v", i, h)
+		}
+	}
+	r = dialRaw(t, l)
+	r.send([]byte(simplePreamble), contextFrame("joe", ""), frame(delimited(rpcHeader(1)), []byte{0, 0}))
+	if h, _ := r.readResponse(); !strings.Contains(h.GetErrorMsg(), "required") {
+		t.Errorf("without a header: %v", h)
+	}
+}
+
 // TestShutdownWhileAuthorizing: a blocked Authorize call delays neither other clients nor Shutdown, which closes the
 // connection without a response.
 func TestShutdownWhileAuthorizing(t *testing.T) {

@@ -4,11 +4,15 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
+	"net"
 	"net/http"
+	"strconv"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -113,4 +117,59 @@ func newLimiter(bandwidth int64, now time.Time) *rate.Limiter {
 	l := rate.NewLimiter(rate.Limit(bandwidth), int(burst))
 	l.ReserveN(now, l.Burst())
 	return l
+}
+
+// sendSegment sends segment s, starting at offset, and closes its file.
+func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string, s *storage.SegmentReader, offset int64) {
+	defer func() { _ = s.File.Close() }() // opened for reading only
+	h.extendDeadline(w)
+	header := w.Header()
+	header.Set("Content-Type", plainText)
+	header.Set("Content-Length", strconv.FormatInt(s.Size-offset, 10))
+	header.Set("Content-Disposition", "attachment; filename="+s.Name)
+	header.Set("X-Image-Edits-Name", s.Name)
+	w.WriteHeader(http.StatusOK)
+	if r.Method == http.MethodHead {
+		return
+	}
+	start := h.conf.Clock.Now()
+	b := segmentBody{handler: h, response: w, ctx: r.Context(), file: s.File, visible: s.Visible, size: s.Size, offset: offset}
+	if !s.Urgent || !h.conf.UnlimitedIfUrgent {
+		b.bandwidth = h.conf.Bandwidth
+	}
+	// TLS cannot use sendfile. For a client on this machine, a buffer is faster than sendfile: this process brings the
+	// data into the CPU cache while the client, on another processor, copies it out. With sendfile, the client would do
+	// both.
+	if r.TLS != nil || (h.conf.CopyToLocal && isLocal(r)) {
+		b.buffer = make([]byte, min(max(s.Size, 1), h.downloads.bufferSize()))
+	}
+	err := b.send()
+	elapsed := h.conf.Clock.Now().Sub(start)
+	key := jid + "/" + s.Name
+	args := []any{"jid", jid, "segment", s.Name, "bytes", b.offset - offset, "size", s.Size, "took", elapsed}
+	if err != nil {
+		// net/http closes the connection if a response is shorter than its Content-Length, so the client will notice
+		// the failure.
+		h.logDownload(r, slog.LevelWarn, "failed "+key, "a client's download of a segment ended before it was complete",
+			append(args, "err", err)...)
+		return
+	}
+	if b.truncated > 0 {
+		args = append(args, "cut", b.truncated) // the segment was finalized during the transfer
+	}
+	h.logDownload(r, slog.LevelInfo, key, "segment sent", args...)
+}
+
+// isLocal reports whether the client is on this machine: both ends of the connection have the same address.
+func isLocal(r *http.Request) bool {
+	localAddr, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	if !ok {
+		return false
+	}
+	localHost, _, err := net.SplitHostPort(localAddr.String())
+	if err != nil {
+		return false
+	}
+	remoteHost, _, err := net.SplitHostPort(r.RemoteAddr)
+	return err == nil && localHost == remoteHost
 }

@@ -58,3 +58,12 @@ func (e *errorLog) logHandshakeError(text string) {
 	e.handshakes.Log(slog.LevelWarn, host, "a TLS handshake failed", "from", from, "error", truncateForLog(reason),
 		"remedy", "check that the client trusts this node, and has any certificate that it needs")
 }
+
+// truncateForLog truncates s so that client-supplied text cannot flood the log.
+func truncateForLog(s string) string {
+	const maxLen = 500
+	if len(s) > maxLen {
+		return s[:maxLen] + "..."
+	}
+	return s
+}

@@ -120,9 +120,11 @@ func TestFileLooksIntact(t *testing.T) {
 func TestOneRoundRepairsAllNeededFiles(t *testing.T) {
 	w := newFixture(t).setCluster(6, ".1. .2.")
 	w.wantSave("ok")
-	w.damage(entryPath(2, txids(4, 6).Segment().Name+".zst"), "gone")
-	if w.wantSave("ok"); len(w.saved.Notes) > 0 {
-		t.Errorf("%q", w.saved.Notes)
+	for _, how := range []string{"changed", "gone"} {
+		w.damage(entryPath(2, txids(4, 6).Segment().Name+".zst"), how)
+		if w.wantSave("ok"); len(w.saved.Notes) > 0 {
+			t.Errorf("%s: %q", how, w.saved.Notes)
+		}
 	}
 
 	w = newFixture(t).setCluster(0, ".1.")

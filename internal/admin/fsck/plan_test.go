@@ -463,7 +463,7 @@ func TestPlan_KeptLog(t *testing.T) {
 
 		"after its first segment":  {own: other, historyOf: "a", others: "down, down", lastTxID: 5, want: "back 1-5 c=0"},
 		"within its open segment":  {own: "1-5 6+8", historyOf: "a", others: "down, down", lastTxID: 7, says: "no segment of this node ends"},
-		"after a corrupt one":      {own: "1-5 6-10!9 11-15", historyOf: "a", others: "down, down", lastTxID: 8, says: "no segment of this node ends"},
+		"after a corrupt one":      {own: "1-5 6-10!10 11-15", historyOf: "a", others: "down, down", lastTxID: 9, says: "no segment of this node ends"},
 		"which has one txid":       {own: "1-5 6+6", historyOf: "a", others: "down, down", lastTxID: 6, saysNot: "refused"},
 		"the kept node":            {own: other, historyOf: "a", others: "down, down", lastTxID: 10, want: "back 1-5 6-10~8 c=5"},
 		"with its open segment":    {own: "1-5 6+8 11-15 c=15", historyOf: "a", others: "down, down", lastTxID: 8, want: "back 1-5 6-8 c=5"},

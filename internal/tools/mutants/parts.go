@@ -38,6 +38,7 @@ const (
 	authorize, security  = "internal/security/authorize", "internal/security"
 	ldapgroups, kerberos = "internal/security/ldapgroups", "internal/security/kerberos"
 	rpc, servlet         = "hadooprpc", "servlet"
+	daemon               = "internal/daemon"
 	// whole tests a directory and a journal with all extensions.
 	whole = "jnserver"
 )
@@ -50,7 +51,7 @@ var (
 	flatDirs = []string{storage, admin, security}
 	// singleFiles decide about votes or access, in packages that mostly do something else.
 	singleFiles = []string{whole + "/history.go", whole + "/participation.go", whole + "/peerpromises.go",
-		rpc + "/call.go", rpc + "/handshake.go", rpc + "/sasl.go", servlet + "/getjournal.go", servlet + "/handler.go",
+		rpc + "/permit.go", rpc + "/handshake.go", rpc + "/sasl.go", servlet + "/getjournal.go", servlet + "/handler.go",
 		kerberos + "/acceptor.go", kerberos + "/negotiate.go", kerberos + "/sasl.go"}
 )
 
@@ -75,12 +76,12 @@ var parts = []part{
 	{dir: backup, testedIn: []string{backup, restore}},
 	{dir: restore, testedIn: []string{restore}},
 	{dir: authorize, testedIn: []string{authorize, security}, statements: true, keepsCalls: true},
-	{dir: security, testedIn: []string{security, "internal/daemon"}, statements: true, keepsCalls: true},
+	{dir: security, testedIn: []string{security, daemon}, statements: true, keepsCalls: true},
 	{dir: ldapgroups, testedIn: []string{ldapgroups, security}, statements: true, keepsCalls: true},
 	{dir: kerberos, testedIn: []string{kerberos, security}},
 	{dir: whole, testedIn: []string{whole, syncer}},
-	{dir: rpc, testedIn: []string{rpc}},
-	{dir: servlet, testedIn: []string{servlet, security}},
+	{dir: rpc, testedIn: []string{rpc, daemon}},
+	{dir: servlet, testedIn: []string{servlet, security, daemon}},
 }
 
 // findAll returns all mutants, and the set of names in equivalent.txt.
