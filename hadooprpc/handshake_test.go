@@ -113,7 +113,7 @@ func TestRestrict(t *testing.T) {
 	}
 	l := rpctest.Serve(t, s)
 	r := dialRaw(t, l)
-	r.send([]byte(simplePreamble), contextFrame("joe", ""))
+	r.send([]byte(simplePreamble), contextFrame(strings.Repeat("j", 1024), "")) // the longest name
 	for i, want := range []string{"", "no more"} {
 		r.send(callFrame(int32(i), "echo", "x"))
 		if h, _ := r.readResponse(); h.GetErrorMsg() != want {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,7 +60,9 @@ func TestSaslParsingMemoryIsBounded(t *testing.T) {
 	auths := func(n int) []byte { return append(state, strings.Repeat("\x22\x00", n)...) }
 	for name, msg := range map[string][]byte{
 		"within the size": auths(400 << 10),
+		"the exact size":  auths(1<<19 - 1),
 		"too long":        auths(4 << 20),
+		"cut short":       {0xff},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := dialRaw(t, rpctest.Serve(t, newTestServer(nil)))
@@ -82,12 +85,13 @@ func TestSaslParsingMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestSaslMessageLimitIsExact: a SASL message of 1 MiB is accepted, and one that is a byte longer is rejected.
+// TestSaslMessageLimitIsExact: a SASL message of 1 MiB with 16 auths is accepted, and one that is a byte longer is rejected.
 func TestSaslMessageLimitIsExact(t *testing.T) {
 	for extra, want := range map[int]rpcpb.RpcResponseHeaderProto_RpcStatusProto{
 		0: rpcpb.RpcResponseHeaderProto_SUCCESS, 1: rpcpb.RpcResponseHeaderProto_FATAL,
 	} {
-		m := &rpcpb.RpcSaslProto{State: rpcpb.RpcSaslProto_NEGOTIATE.Enum(), Token: make([]byte, 1000<<10)}
+		m := &rpcpb.RpcSaslProto{State: rpcpb.RpcSaslProto_NEGOTIATE.Enum(), Token: make([]byte, 1000<<10),
+			Auths: slices.Repeat([]*rpcpb.RpcSaslProto_SaslAuth{{Method: new(""), Mechanism: new("")}}, 16)}
 		m.Token = make([]byte, len(m.Token)+1<<20-proto.Size(m)+extra)
 		r := dialRaw(t, rpctest.Serve(t, newTestServer(nil)))
 		r.send([]byte(saslPreamble), frame(delimited(rpcHeader(-33)), delimited(m)))

@@ -60,8 +60,14 @@ func TestPeerEpochIsReportedToNameNodes(t *testing.T) {
 
 		jt.NewWriter(t, j, 1004)
 		ask(peer, 1010, 1004, 0)
-		time.Sleep(10 * time.Second)
+		time.Sleep(5 * time.Second)
 		ask(name, 0, 1010, 0)
+		if n.Promised("ns1") != 1004 || n.Promised("other") != 0 {
+			t.Errorf("the node itself has promised %d", n.Promised("ns1"))
+		}
+		jt.NewWriter(t, j, 1010)
+		ask(peer, 1020, 1010, 0)
+		ask(name, 0, 1010, 0) // The delay begins again.
 		jt.Must(t, j.Format(format))
 		ask(name, 0, 0, 0)
 	})

@@ -6,8 +6,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jcmturner/gofork/encoding/asn1"
+	"github.com/jcmturner/gokrb5/v8/client"
+	"github.com/jcmturner/gokrb5/v8/config"
+	"github.com/jcmturner/gokrb5/v8/gssapi"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/spnego"
+	"github.com/jcmturner/gokrb5/v8/types"
+
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/errtest"
 )
 
 // acceptor returns an Acceptor for jn/h1 that uses the keytab at path.
@@ -83,6 +93,7 @@ func TestAccept_Refuses(t *testing.T) {
 			k.AddKey("jn/h1", "other", 1)
 		}, "does not open the ticket: the KDC has another one"},
 		{"a realm that nobody trusts", kerberostest.Ticket{Transited: "EVIL.TEST"}, 0, nil, `has come through the realm "EVIL.TEST"`},
+		{"an abbreviated one", kerberostest.Ticket{Transited: "EXAMPLE.COM,EVIL."}, 0, nil, `the realm "EVIL.EXAMPLE.COM"`},
 		{"a name with a line's end", kerberostest.Ticket{Client: "nn\n/h2"}, 0, nil, "is not a valid Kerberos principal"},
 		{"a name that reads as another", kerberostest.Ticket{Client: "nn/h2@X"}, 0, nil, "is not a valid Kerberos principal"},
 	} {
@@ -102,6 +113,63 @@ func TestAccept_Refuses(t *testing.T) {
 			_, _, err := a.Accept(k.Initiate(c.ticket).Token)
 			wantError(t, "Accept", err, c.want)
 		})
+	}
+}
+
+// TestAccept_AtTheSkew: a ticket is valid from five minutes before its start until five minutes after its end.
+func TestAccept_AtTheSkew(t *testing.T) {
+	k, now := kerberostest.New(t, "jn/h1"), time.Now().Truncate(time.Second)
+	a := acceptor(t, k.Keytab())
+	a.Now = func() time.Time { return now }
+	ticket := validTicket
+	ticket.Begins, ticket.Ends = now.Add(5*time.Minute), now.Add(-5*time.Minute)
+	_, _, err := a.Accept(k.Initiate(ticket).Token)
+	must(t, err)
+}
+
+// TestAccept_Authenticator: the holder of a ticket cannot claim another name or choose a forbidden key. It need not choose a key.
+func TestAccept_Authenticator(t *testing.T) {
+	k := kerberostest.New(t, "jn/h1")
+	for want, change := range map[string]func(*types.Authenticator){
+		"":                  func(*types.Authenticator) {},
+		"different clients": func(a *types.Authenticator) { a.CName.NameString[0] = "hdfs" },
+		"name different":    func(a *types.Authenticator) { a.CRealm = "OTHER" },
+		"has chosen a key": func(a *types.Authenticator) {
+			a.SubKey = types.EncryptionKey{KeyType: etypeID.RC4_HMAC, KeyValue: make([]byte, 16)}
+		},
+	} {
+		ticket, session, err := k.Issue(validTicket)
+		must(t, err)
+		holder := client.NewWithPassword(validTicket.Client, kerberostest.Realm, "", config.New())
+		token := errtest.Value(spnego.NewKRB5TokenAPREQ(holder, ticket, session, nil, nil))(t)
+		must(t, token.APReq.DecryptAuthenticator(session))
+		change(&token.APReq.Authenticator)
+		token.APReq = errtest.Value(messages.NewAPReq(ticket, session, token.APReq.Authenticator))(t)
+		if _, _, err = acceptor(t, k.Keytab()).Accept(errtest.Value(token.Marshal())(t)); want == "" {
+			must(t, err)
+		} else {
+			wantError(t, "Accept", err, want)
+		}
+	}
+}
+
+// TestAcceptNegotiate: SPNEGO is accepted only if the client prefers Kerberos.
+func TestAcceptNegotiate(t *testing.T) {
+	k := kerberostest.New(t, "jn/h1")
+	a := acceptor(t, k.Keytab())
+	offer := func(mechanisms ...asn1.ObjectIdentifier) error {
+		token := spnego.SPNEGOToken{Init: true}
+		token.NegTokenInit.MechTypes, token.NegTokenInit.MechTokenBytes = mechanisms, k.Initiate(validTicket).Token
+		_, _, err := a.AcceptNegotiate(errtest.Value(token.Marshal())(t))
+		return err
+	}
+	ntlm := asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 311, 2, 2, 10}
+	must(t, offer(gssapi.OIDKRB5.OID(), ntlm))
+	wantError(t, "NTLM first", offer(ntlm, gssapi.OIDKRB5.OID()), "prefers another mechanism")
+	wantError(t, "no mechanism", offer(), "prefers another mechanism")
+	for _, tag := range []string{"\x20", "\x61"} {
+		_, _, err := a.AcceptNegotiate([]byte(tag + "\x08\x06\x06\x2b\x06\x01\x05\x05\x02"))
+		wantError(t, "another tag", err, "not a GSS-API token")
 	}
 }
 

@@ -137,3 +137,62 @@ func readFrame(r io.Reader) ([]byte, error) {
 	_, err := io.ReadFull(r, b)
 	return b, err
 }
+
+// TestServerChecksTheChoice: a client must choose exactly one of the offered layers, may not act as another user, and must encrypt if it
+// has chosen privacy.
+func TestServerChecksTheChoice(t *testing.T) {
+	k := kerberostest.New(t, "jn/h1")
+	mechanism := kerberos.NewMechanism("jn/h1@EXAMPLE.COM", acceptor(t, k.Keytab()), kerberos.ProtectionOf("integrity", "privacy"))
+	for choice, want := range map[string]string{
+		"\x04\x01\x00\x00":                  "",
+		"\x04\x01\x00\x00nn/h2@EXAMPLE.COM": "",
+		"\x04\x01\x00\x00hdfs":              "not authorized to connect as hdfs",
+		"\x01\x00\x00\x00":                  "this node offers integrity,privacy:",
+		"\x06\x01\x00\x00":                  "the security layer 6",
+	} {
+		server, i := errtest.Value(mechanism.Start(nil))(t), k.Initiate(validTicket)
+		reply, _, err := server.Step(i.Token)
+		must(t, err)
+		client := errtest.Value(i.Finish(reply))(t)
+		_, _, err = server.Step(nil)
+		must(t, err)
+		if _, _, err = server.Step(client.Wrap([]byte(choice), false)); want != "" {
+			wantError(t, choice, err, want)
+			continue
+		}
+		must(t, err)
+		_, err = server.(hadooprpc.LayeredSession).Layer().Unwrap(client.Wrap([]byte("edits"), false))
+		wantError(t, "a signed message", err, "only signed")
+	}
+}
+
+// TestClientChoosesALayer: the client takes the first of its layers that the server offers, and only from the server that it expects.
+func TestClientChoosesALayer(t *testing.T) {
+	k := kerberostest.New(t, "jn/h1")
+	offered := []hadooprpc.Auth{{Method: "KERBEROS", Mechanism: "other"}, {Method: "KERBEROS", Mechanism: "GSSAPI", Protocol: "jn", ServerID: "h1"}}
+	_, _, _, err := k.Client("nn/h2").RPCMechanism("jn/h9").Start(t.Context(), offered)
+	wantError(t, "another server", err, "invalid Kerberos principal")
+	for offer, want := range map[string]string{
+		"\x07\x01\x00\x00":     "\x04\x01\x00\x00",
+		"\x03\x01\x00\x00":     "\x01\x00\x00\x00",
+		"\x02\x01\x00\x00":     "No common protection layer",
+		"\x07\x01\x00\x00\x00": "malformed",
+	} {
+		_, client, token, err := k.Client("nn/h2").RPCMechanism("jn/h1", kerberos.Privacy, kerberos.Authentication).Start(t.Context(), offered)
+		must(t, err)
+		server, reply, err := acceptor(t, k.Keytab()).Accept(token)
+		must(t, err)
+		errtest.Value(client.Step(reply))(t)
+		token, err = client.Step(server.Wrap([]byte(offer), false))
+		if len(want) > 4 {
+			wantError(t, offer, err, want)
+			continue
+		}
+		if choice, _, err := server.Unwrap(token); string(choice) != want {
+			t.Errorf("of %q it has chosen %q: %v", offer, choice, err)
+		}
+		if layer := errtest.Value(client.Layer())(t); layer != nil && bytes.Contains(layer.Wrap([]byte("the edits")), []byte("the edits")) {
+			t.Error("the messages can be read on their way")
+		}
+	}
+}

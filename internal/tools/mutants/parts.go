@@ -50,7 +50,7 @@ var (
 		authorize, ldapgroups}
 	flatDirs = []string{storage, admin, security}
 	// singleFiles decide about votes or access, in packages that mostly do something else.
-	singleFiles = []string{whole + "/history.go", whole + "/participation.go", whole + "/peerpromises.go",
+	singleFiles = []string{whole + "/history.go", whole + "/peerpromises.go",
 		rpc + "/permit.go", rpc + "/handshake.go", rpc + "/sasl.go", servlet + "/getjournal.go", servlet + "/handler.go",
 		kerberos + "/acceptor.go", kerberos + "/negotiate.go", kerberos + "/sasl.go"}
 )

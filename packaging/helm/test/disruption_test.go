@@ -9,7 +9,7 @@ import (
 )
 
 // TestDisruptions: a deleted pod keeps serving while the writer needs it, and its log says so. The manual's steps repair a node that
-// must be stopped for that, and replace a lost host. A namespace whose NameNodes have stopped can be deleted.
+// must be stopped for that, and replace a lost host. The pods of a deleted namespace stop if its NameNodes have.
 func TestDisruptions(t *testing.T) {
 	c := onCluster(t, hadoop.Hadoop342, 4)
 	if c == nil {
@@ -49,7 +49,8 @@ func TestDisruptions(t *testing.T) {
 	w.verify()
 
 	w.stop()
-	c.do("kubectl delete namespace hdfs") // The last pods wait until four minutes have passed without a call.
+	c.do("kubectl delete namespace hdfs --wait=false")
+	c.await(`pods=$(k get pods -o name) && [ -z "$pods" ]`) // The last ones wait until four minutes have passed without a call.
 }
 
 // TestGuards: the readiness probe protects a rollout even without the preStop hook. With neither, the writer loses its quorum, as it does

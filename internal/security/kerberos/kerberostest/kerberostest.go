@@ -144,6 +144,15 @@ func (k *KDC) Initiate(want Ticket) *kerberos.Initiation {
 }
 
 func (k *KDC) initiate(want Ticket) (*kerberos.Initiation, error) {
+	ticket, session, err := k.Issue(want)
+	if err != nil {
+		return nil, err
+	}
+	return kerberos.NewInitiation(types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, want.Client), Realm, want.Service, ticket, session)
+}
+
+// Issue returns a ticket and its session key.
+func (k *KDC) Issue(want Ticket) (ticket messages.Ticket, session types.EncryptionKey, err error) {
 	if want.Cipher == "" {
 		want.Cipher = Ciphers[0]
 	}
@@ -161,11 +170,11 @@ func (k *KDC) initiate(want Ticket) (*kerberos.Initiation, error) {
 	service := types.NewPrincipalName(nametype.KRB_NT_SRV_INST, want.Service)
 	key, _, err := k.keys.GetEncryptionKey(service, Realm, want.Version, kind)
 	if err != nil {
-		return nil, fmt.Errorf("the KDC does not know %s: %w", want.Service, err)
+		return ticket, session, fmt.Errorf("the KDC does not know %s: %w", want.Service, err)
 	}
-	session, _, err := k.keys.GetEncryptionKey(service, Realm, want.Version, etypeID.ETypesByName[cmp.Or(want.Session, want.Cipher)])
+	session, _, err = k.keys.GetEncryptionKey(service, Realm, want.Version, etypeID.ETypesByName[cmp.Or(want.Session, want.Cipher)])
 	if err != nil {
-		return nil, err
+		return ticket, session, err
 	}
 	session.KeyValue = make([]byte, len(session.KeyValue))
 	_, _ = rand.Read(session.KeyValue) // never fails
@@ -173,15 +182,14 @@ func (k *KDC) initiate(want Ticket) (*kerberos.Initiation, error) {
 		Transited: messages.TransitedEncoding{TRType: 1, Contents: []byte(want.Transited)},
 		AuthTime:  want.Begins.UTC(), StartTime: want.Begins.UTC(), EndTime: want.Ends.UTC()})
 	if err != nil {
-		return nil, err
+		return ticket, session, err
 	}
 	part = asn1tools.AddASNAppTag(part, asnAppTag.EncTicketPart)
 	sealed, err := crypto.GetEncryptedData(part, key, keyusage.KDC_REP_TICKET, want.Version)
 	if err != nil {
-		return nil, err
+		return ticket, session, err
 	}
-	ticket := messages.Ticket{TktVNO: 5, Realm: Realm, SName: service, EncPart: sealed}
-	return kerberos.NewInitiation(client, Realm, want.Service, ticket, session)
+	return messages.Ticket{TktVNO: 5, Realm: Realm, SName: service, EncPart: sealed}, session, nil
 }
 
 func (k *KDC) must(err error) {
