@@ -153,6 +153,23 @@ func (f failingJournals) OpenSegment(context.Context, string, storage.TxID, bool
 	return nil, f.err
 }
 
+// copyingJournals has no segment, and fails to open a damaged copy.
+type copyingJournals struct{ failingJournals }
+
+func (copyingJournals) OpenCopy(context.Context, string, storage.TxID) (*storage.SegmentReader, error) {
+	return nil, fs.ErrPermission
+}
+
+// TestDamagedCopies: only a client that asks for it gets a copy that may be corrupt. A NameNode never does.
+func TestDamagedCopies(t *testing.T) {
+	base := serve(t, servlet.Config{Journals: copyingJournals{failingJournals{fs.ErrNotExist}}})
+	for query, want := range map[string]int{"": 404, "&damagedOk=false": 404, "&damagedOk=true": 500} {
+		if got := get(t, base+segmentURL+query); got.status != want {
+			t.Errorf("%q: %d, want %d", query, got.status, want)
+		}
+	}
+}
+
 // TestMethods: GET, HEAD and OPTIONS are served, and other methods are rejected.
 func TestMethods(t *testing.T) {
 	content := randomBytes(3000)

@@ -177,6 +177,14 @@ func TestThrottle(t *testing.T) {
 	})
 }
 
+// TestNeededEntries: a restore of the latest transaction needs no segment that ends at the image.
+func TestNeededEntries(t *testing.T) {
+	s := saver{lastImage: &Entry{Range: txids(6, 6)}, segments: []*Entry{{Range: txids(7, 7)}, {Range: txids(4, 6)}}}
+	if needed := s.neededEntries(); !slices.Equal(needed, []*Entry{s.lastImage, s.segments[0]}) {
+		t.Errorf("%+v", needed)
+	}
+}
+
 // TestReadBackIsDue: the needed files are read again after a day, and a corrupt one after ten minutes.
 func TestReadBackIsDue(t *testing.T) {
 	began, e := time.Unix(1e9, 0), &Entry{hash: "a"}
