@@ -11,5 +11,3 @@ import (
 func TestMain(m *testing.M) { harness.Main(m) }
 
 var check = errtest.Must
-
-func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }
