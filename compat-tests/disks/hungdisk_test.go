@@ -1,7 +1,6 @@
 package disks
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/nodeset"
 	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/poll"
 	"gojn/compat-tests/internal/smalldisk"
 	"gojn/compat-tests/internal/successor"
 	"gojn/compat-tests/internal/wire"
@@ -121,12 +121,13 @@ func TestStandbySkipsDroppedEdit(t *testing.T) {
 		c.Kill(nodeset.NodeC)
 		c.Start(nodeset.NodeA, nodeset.NodeB)
 		check(t, c.StartActive(c.Next))
-		c.Await(func() error { // Otherwise a retried call would start the new segment on C.
-			if !strings.Contains(c.Next.FullLog(), c.Nodes[nodeset.NodeC].RPC+" failed to write txns") {
-				return errors.New("the new writer has not given up on C")
-			}
-			return nil
-		})
+		// Each call of the recovery is retried for ten seconds. If C came back sooner, one of them would start the new segment there.
+		hasGivenUp := func() bool {
+			return strings.Contains(c.Next.FullLog(), c.Nodes[nodeset.NodeC].RPC+" failed to write txns")
+		}
+		if !poll.Until(c.Ctx, 3*time.Minute, time.Second, hasGivenUp) {
+			t.Fatal("the new writer has not given up on C")
+		}
 		c.Start(nodeset.NodeC)
 		c.Await(func() error { // C learns of the new writer from a heartbeat, which only a write triggers.
 			c.Mkdir(c.Next, fmt.Sprint("/next", len(c.AckedDirs)))
