@@ -10,7 +10,7 @@ missing=()
 compat-tests/hadoop/jdk.sh 17 &>/dev/null || missing+=(openjdk-17-jdk-headless)
 for pair in mvn:maven gcc:gcc git:git make:make curl:curl scp:openssh-client systemd-analyze:systemd \
   krb5kdc:krb5-kdc kadmin.local:krb5-admin-server kinit:krb5-user mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs mkfs.btrfs:btrfs-progs \
-  chromium:chromium pgrep:procps ip:iproute2 iptables-restore:iptables openssl:openssl shellcheck:shellcheck; do
+  chromium:chromium pgrep:procps ip:iproute2 openssl:openssl shellcheck:shellcheck; do
   command -v "${pair%%:*}" >/dev/null || missing+=("${pair#*:}")
 done
 [ -e /usr/include/stdlib.h ] || missing+=(libc6-dev)
