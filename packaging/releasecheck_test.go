@@ -46,7 +46,7 @@ func TestReleaseCheck(t *testing.T) {
 		{commit, "release one skipping two", "one skipping", "it skipped a test"},
 		{":", "release one skipping two", "skipping", "it skipped a test"},
 		{"rm .cache/cured", "soak one flaky two", "one flaky two", "These stages have failed: flaky"},
-		{"touch .cache/cured mended; " + commit, "soak one flaky two", "flaky", "has passed"},
+		{"touch .cache/cured fix; " + commit, "soak one flaky two", "flaky", "has passed"},
 		{":", "soak one flaky two", "one flaky two", "has passed"},
 	} {
 		if out, err := shell(c.before + "; : >.cache/ran"); err != nil {

@@ -69,7 +69,6 @@ func TestCorruption_NameNodeAfterFlippedBitWithJavaPeers(t *testing.T) {
 	t.Parallel()
 	on := harness.Releases{Long: "all"}
 	on.For(t) // Skip the whole test, and not each subtest.
-	t.Parallel()
 	for name, txid := range map[string]int64{"before the batch": 5, "in the batch": 15} {
 		t.Run(name, func(t *testing.T) {
 			successor.Scenario{Kinds: successor.OneGojnTwoJava, Run: func(t *testing.T, c *successor.Cluster) {

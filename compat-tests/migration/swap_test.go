@@ -27,7 +27,7 @@ import (
 func TestSwap_InPlace(t *testing.T) {
 	on := harness.Releases{CI: "2.7.7", Long: "all", Each: true}
 	if harness.IsSoakRun() {
-		on.Long += " 2.10.2 3.1.4 3.3.6 3.4.3"
+		on = harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"} // With Each, make soak would take these for done.
 	}
 	harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := &swap{t: t, ctx: ctx, site: site, states: swapStates(site.Install.Release)}

@@ -51,12 +51,12 @@ func withHiddenWriter(d diagnose.Diagnosis) (_ diagnose.Diagnosis, doubt string)
 
 // IsAbandoned reports whether a journal whose NameNodes are not known has no writer left to wait for, as in a Kubernetes namespace that
 // is being deleted. A node must have been stopped, and the others must have gone without a call for longer than a standby's rolls would
-// allow. A silent host does not count, because the standby may have died with it.
+// allow. No host may be silent, because the standby may have died with it.
 func IsAbandoned(d diagnose.Diagnosis) bool {
 	isStopped := func(n diagnose.Node) bool { return n.ConnectionRefused || n.NoSuchHost }
-	isReachable := func(n diagnose.Node) bool { return n.Reachable }
-	mayHaveWriter := func(n diagnose.Node) bool {
-		return n.Reachable && (n.Health == nil || n.Health.LastCall != nil && n.Since(n.Health.LastCall.At) < admin.DefaultLongestSilence)
+	isQuiet := func(n diagnose.Node) bool {
+		return n.Reachable && n.Health != nil && (n.Health.LastCall == nil || n.Since(n.Health.LastCall.At) >= admin.DefaultLongestSilence)
 	}
-	return len(d.NameNodes) == 0 && d.Count(isStopped) > 0 && d.Count(isReachable) > 0 && d.Count(mayHaveWriter) == 0
+	stopped, quiet := d.Count(isStopped), d.Count(isQuiet)
+	return len(d.NameNodes) == 0 && stopped > 0 && quiet > 0 && stopped+quiet == len(d.Nodes)
 }

@@ -180,6 +180,7 @@ func TestIsAbandoned(t *testing.T) {
 		"namenodes; jn12 quiet; jn2 Health.LastCall.At=1s; jn3 down":         false,
 		"namenodes; jn12 quiet; jn3 silent":                                  false,
 		"namenodes; jn1 Kind=java; jn23 down":                                false,
+		"nodes 5; namenodes; jn123 quiet; jn4 silent; jn5 down":              false,
 		"namenodes; jn123 down":                                              false,
 		"jn1 quiet; jn23 down":                                               false,
 	} {

@@ -47,19 +47,24 @@ func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnos
 	verdicts, err := restart.CheckSelected(journals, name, func(n diagnose.Node) bool {
 		return slices.ContainsFunc(local, func(self admin.Node) bool { return self.Peer == n.Peer })
 	})
-	var reason string
-	switch {
-	case allHostsRemoved(journals):
-		reason = "none of the nodes' host names exists in DNS any more"
-	case !slices.ContainsFunc(journals, func(d diagnose.Diagnosis) bool { return !restart.IsAbandoned(d) }):
-		reason = "a node is stopped, and no NameNode calls the others any more"
-	default:
-		return verdicts, err
-	}
-	for i := range verdicts {
-		verdicts[i].Safe, verdicts[i].Needed, verdicts[i].Reason = true, false, reason
+	if reason := reasonNotToWait(journals); reason != "" {
+		for i := range verdicts {
+			verdicts[i].Safe, verdicts[i].Needed, verdicts[i].Reason = true, false, reason
+		}
 	}
 	return verdicts, err
+}
+
+// reasonNotToWait says why a preStop hook has no quorum left to wait for, or returns "". Silence is no proof, so it counts only in a pod,
+// whose deletion a no cannot prevent. On a host, gojn-switch and the playbooks stop the node only after a yes.
+func reasonNotToWait(journals []diagnose.Diagnosis) string {
+	switch {
+	case allHostsRemoved(journals):
+		return "none of the nodes' host names exists in DNS any more"
+	case inPod() && !slices.ContainsFunc(journals, func(d diagnose.Diagnosis) bool { return !restart.IsAbandoned(d) }):
+		return "a node is stopped, and no NameNode calls the others any more"
+	}
+	return ""
 }
 
 // allHostsRemoved reports whether none of the nodes' host names exists in DNS, as when their Kubernetes Services are

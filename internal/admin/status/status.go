@@ -110,7 +110,7 @@ func examineAllJournals(ctx context.Context, c *admin.Cluster, known []diagnose.
 // advise adds the facts of one journal to the shared ones, and returns the advice.
 func advise(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis, facts remedy.Facts) remedy.Advice {
 	facts.Others = slices.DeleteFunc(slices.Clone(facts.Others), func(other diagnose.Diagnosis) bool { return other.Journal == d.Journal })
-	facts.InPod = os.Getenv("KUBERNETES_SERVICE_HOST") != ""
+	facts.InPod = inPod()
 	if len(d.Causes) > 0 { // Advice for the faults of single nodes never stops a NameNode, so it does not need this query.
 		facts.RollingUpgrade = c.InRollingUpgrade(ctx, d.NameNodes)
 	}
@@ -154,3 +154,6 @@ func byAddress[T any](nodes []diagnose.Node, query func(diagnose.Node) T) map[st
 	wg.Wait()
 	return results
 }
+
+// inPod reports whether the command runs in a Kubernetes pod.
+func inPod() bool { return os.Getenv("KUBERNETES_SERVICE_HOST") != "" }

@@ -49,8 +49,9 @@ func TestDisruptions(t *testing.T) {
 	w.verify()
 
 	w.stop()
-	c.do("kubectl cordon -l kubernetes.io/os; k delete pod gojn-0; kubectl delete namespace hdfs --wait=false") // One pod is the first.
-	c.await(`pods=$(k get pods -o name) && [ -z "$pods" ]`)                                                     // The last ones wait until four minutes have passed without a call.
+	// One pod goes first. The last ones wait until four minutes have passed without a call.
+	c.do("kubectl cordon -l kubernetes.io/os; k delete pod gojn-0; kubectl delete namespace hdfs --wait=false")
+	c.await(noPods)
 }
 
 // TestGuards: the readiness probe protects a rollout even without the preStop hook. With neither, the writer loses its quorum, as it does

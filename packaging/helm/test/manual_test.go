@@ -17,6 +17,7 @@ import (
 const (
 	upgrade  = "helm upgrade gojn packaging/helm/gojn -n hdfs -f site.yaml "
 	allThree = "gojn-0 gojn-1 gojn-2"
+	noPods   = `pods=$(k get pods -o name) && [ -z "$pods" ]`
 )
 
 // TestManual: with Kerberos and TLS, the manual's commands install, upgrade, roll back, drain, grow and remove the nodes, without costing
@@ -71,7 +72,7 @@ func TestManual(t *testing.T) {
 
 	w.stop()
 	c.run("remove")
-	c.refused("k get pods -o name | grep gojn", "")
+	c.do(noPods)
 	c.run("install")
 	c.startWriter()
 }
@@ -119,7 +120,7 @@ func (c *cluster) backUp() {
 	c.do("k create configmap hdfs-site-files --from-file hdfs-site.xml; k apply -f backup.yaml")
 	for range 2 {
 		c.writer.awaitProgress()
-		c.await(fmt.Sprintf("k exec gojn-backup-0 -- /journalnode restore --dry-run --to %d /data/hdfs /tmp/restored | grep 'Would write'",
+		c.await(fmt.Sprintf("k exec gojn-backup-0 -- /journalnode restore --dry-run --to %d /data/hdfs /data/restored | grep 'Would write'",
 			c.writer.acknowledged.Load()))
 	}
 }
