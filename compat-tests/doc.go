@@ -18,7 +18,7 @@
 //	COMPAT=required   fail instead of skipping when a required program is missing
 //	COMPAT_LONG=1     run every test, most of them on one release and one mix of nodes (a "long run")
 //	COMPAT_LONG=all   run every test on all its releases and mixes, and with its Java control (a "soak run")
-//	COMPAT_LONG=rest  the same, but mostly without the releases that COMPAT_LONG=1 takes
+//	COMPAT_LONG=rest  the same, but without the releases that COMPAT_LONG=1 takes, except for their controls
 //	CONTROL=java      test the Java JournalNode instead of gojn (a "control run")
 //	GOJN_JOURNALNODE  test this binary instead of building one
 //	COMPAT_KEEP       keep configurations and logs in this directory

@@ -24,7 +24,8 @@ flock -n 9 || { echo "Another release check or soak is running." >&2 && exit 1; 
 if [ "$kind" = soak ] && [ -e "$state/summary" ]; then rm "$state"/*.passed "$state/summary"; fi
 
 # These variables would select fewer tests or another binary. GOFLAGS also disables the cache of test results.
-unset MAKEFLAGS TESTS CRASH CLASSES CORE NEGATIVE ROUNDS SEED SITES MUTANTS CUTS CHANGES CONTROL COMPAT_LONG GOJN_JOURNALNODE ARCHES MODULES RELEASE VERSION
+unset MAKEFLAGS TESTS CRASH CLASSES CORE NEGATIVE ROUNDS SEED SITES MUTANTS CUTS CONTROL COMPAT_LONG GOJN_JOURNALNODE \
+  ARCHES MODULES RELEASE VERSION
 export GOFLAGS='-trimpath -count=1'
 
 # skipped matches what go test, gotestsum, the scripts and Hadoop's suites print for a test that has not run.

@@ -65,7 +65,7 @@ func TestSecure_Failover(t *testing.T) {
 		on.Long += " 2.10.2 3.1.4 3.3.6 3.4.3"
 	}
 	t.Parallel()
-	for _, c := range secureConfigs(on.For(t)) {
+	for _, c := range secureConfigs(on.WithRepeats(t)) {
 		t.Run(c.name(), func(t *testing.T) {
 			t.Parallel()
 			ctx := harness.Context(t)

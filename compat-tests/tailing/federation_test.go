@@ -20,14 +20,14 @@ import (
 func TestTail_WithBusyNameservice(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	t.Parallel()
-	for _, release := range on.For(t) {
+	for _, release := range on.WithRepeats(t) {
 		runWith := func(name string, kind hadoop.Kind) {
 			harness.ParallelCase(t, release.Version+" "+name, func(t *testing.T) {
 				ctx := harness.Context(t)
 				tailWithBusyNameservice(t, ctx, harness.NewSite(t, ctx, release), kind)
 			})
 		}
-		if !harness.IsControlRun() {
+		if !harness.IsControlRun() && !on.IsRepeat(t, release) {
 			runWith("ours", hadoop.Ours)
 		}
 		if harness.IsSoakRun() || harness.IsControlRun() {

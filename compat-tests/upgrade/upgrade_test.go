@@ -23,7 +23,7 @@ import (
 // JournalNode. Real NameNodes run the procedure on a mixed quorum. From 2.7.7 to 3.x, the layout
 // version changes from -63 to -67.
 func TestUpgrade_RollbackAndFinalize(t *testing.T) {
-	all := harness.Releases{Long: "all", Each: true}.For(t)
+	all := harness.Releases{Long: "all", Each: true}.WithRepeats(t)
 	t.Parallel()
 	const from27To34 = 1
 	for _, way := range harness.Variants(from27To34, upgradePaths(all)...) {

@@ -75,7 +75,7 @@ func KindUnderTest() hadoop.Kind {
 func Run(t *testing.T, on Releases, run Scenario) {
 	t.Helper()
 	t.Parallel()
-	for _, release := range on.Others(t) {
+	for _, release := range on.For(t) {
 		t.Run(release.Name(), func(t *testing.T) {
 			t.Parallel()
 			ctx := Context(t)

@@ -23,6 +23,16 @@ type Releases struct {
 // For returns the releases for this run. It skips the test if there are none.
 func (r Releases) For(t *testing.T) []hadoop.Release {
 	t.Helper()
+	list := slices.DeleteFunc(r.WithRepeats(t), func(release hadoop.Release) bool { return r.IsRepeat(t, release) })
+	if len(list) == 0 {
+		t.Skip("the release check runs this scenario on all its releases") // scripts/release-check.sh matches this text.
+	}
+	return list
+}
+
+// WithRepeats is like For, but keeps the release check's releases in make soak. It is for tests that add controls or variants on those.
+func (r Releases) WithRepeats(t *testing.T) []hadoop.Release {
+	t.Helper()
 	ci, long := parseReleases(t, r.CI), parseReleases(t, r.Long) // CI finds a mistake in either.
 	if len(long) == 0 {
 		t.Fatal("the test names no release for a long run")
@@ -39,23 +49,16 @@ func (r Releases) For(t *testing.T) []hadoop.Release {
 	return Variants(usualRelease(long), long...)
 }
 
+// IsRepeat reports whether this run leaves a release to the release check.
+func (r Releases) IsRepeat(t *testing.T, release hadoop.Release) bool {
+	t.Helper()
+	long := parseReleases(t, r.Long)
+	return IsRestRun() && (r.Each || release.Name() == long[usualRelease(long)].Name())
+}
+
 // usualRelease returns the index of the release that the release check takes.
 func usualRelease(long []hadoop.Release) int {
 	return max(0, slices.IndexFunc(long, func(r hadoop.Release) bool { return r.Version == hadoop.Hadoop342.Version }))
-}
-
-// Others is like For, but with COMPAT_LONG=rest it leaves out the releases that the release check takes.
-func (r Releases) Others(t *testing.T) []hadoop.Release {
-	t.Helper()
-	list := r.For(t)
-	if !IsRestRun() {
-		return list
-	}
-	if r.Each || len(list) == 1 {
-		t.Skip("the release check runs this scenario on all its releases") // scripts/release-check.sh matches this text.
-	}
-	usual := usualRelease(list)
-	return slices.Delete(list, usual, usual+1)
 }
 
 // Variants returns all variants of a scenario in a soak run. Otherwise it returns only the one with the given index,

@@ -21,7 +21,7 @@ func TestReleasesOfEachRun(t *testing.T) {
 	} {
 		t.Setenv("COMPAT_LONG", c.long)
 		var got []string
-		for _, release := range c.on.Others(t) {
+		for _, release := range c.on.For(t) {
 			got = append(got, release.Name())
 		}
 		if strings.Join(got, " ") != c.want {

@@ -52,8 +52,12 @@ func (h Scenario) RunOn(t *testing.T, on harness.Releases) {
 	if h.Kinds == nil {
 		h.Kinds = []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Ours}
 	}
-	for _, release := range on.For(t) {
-		if !harness.IsControlRun() {
+	releases := on.For
+	if h.Control != nil {
+		releases = on.WithRepeats
+	}
+	for _, release := range releases(t) {
+		if !harness.IsControlRun() && !on.IsRepeat(t, release) {
 			harness.ParallelCase(t, release.Version, func(t *testing.T) { h.Run(t, h.Launch(t, release, h.Kinds)) })
 		}
 		if (harness.IsSoakRun() || harness.IsControlRun()) && h.Control != nil && h.Control.Version == release.Version {
@@ -278,11 +282,11 @@ func (c *Cluster) DropMethod(node int, method string) *atomic.Int64 {
 func (h Scenario) RunOnBothKinds(t *testing.T, on harness.Releases, mixes ...[]hadoop.Kind) {
 	t.Helper()
 	t.Parallel()
-	for _, release := range on.For(t) {
+	for _, release := range on.WithRepeats(t) {
 		runWith := func(name string, kinds []hadoop.Kind) {
 			harness.ParallelCase(t, release.Version+" "+name, func(t *testing.T) { h.Run(t, h.Launch(t, release, kinds)) })
 		}
-		if !harness.IsControlRun() {
+		if !harness.IsControlRun() && !on.IsRepeat(t, release) {
 			runWith("ours", slices.Repeat([]hadoop.Kind{hadoop.Ours}, 3))
 			for _, kinds := range mixes {
 				runWith("mixed", kinds)
