@@ -30,7 +30,7 @@ func TestBackup_BusyTarget(t *testing.T) {
 			"dfs.namenode.handler.count": "1", "ipc.server.handler.queue.size": "1"})
 		place := " --target-config " + x.conf(x.keys) + " hdfs://" + address + "/saved"
 		ours := harness.Binary(t)
-		for _, command := range []string{x.backup(ours) + place, ours + " restore --yes --to 200" + place + " back; diff -r wanted back"} {
+		for _, command := range []string{x.backup(ours) + place, ours + " restore --yes --to 200" + place + " back; " + diffWanted + "back"} {
 			// Block the only handler on the namespace lock, and fill the only slot in the call queue.
 			must(x.java.Do(ctx, "lock"))(t)
 			var callers sync.WaitGroup

@@ -23,6 +23,10 @@ import (
 	"gojn/internal/testing/nodetest"
 )
 
+// diffWanted compares a directory with the restore of txid 200 from a local backup. It leaves out the segment that raises the block
+// counters, because those follow the clock.
+const diffWanted = "diff -r -x 'edits_*201-*205' wanted "
+
 const (
 	transferKey   = "dfs.data.transfer.protection"
 	encryptKey    = "dfs.encrypt.data.transfer"
@@ -229,7 +233,8 @@ func (x *targetTester) tryOurs(row targetCase, place, dir, saved string) (note s
 		return note + ": " + out, err
 	}
 	restore := func(dir string) error {
-		script := fmt.Sprintf("%s restore --dry-run --journal ns1%s%s; %[1]s restore --yes --journal ns1 --to 200%[2]s%[3]s %[3]s; diff -r wanted %[3]s",
+		script := fmt.Sprintf("%s restore --dry-run --journal ns1%s%s; %[1]s restore --yes --journal ns1 --to 200%[2]s%[3]s %[3]s; "+
+			diffWanted+"%[3]s",
 			ours, place, dir)
 		if code, out := x.run(row.user, script); code != 0 {
 			return fmt.Errorf("the restore of %s exits %d: %s", dir, code, out)
