@@ -16,14 +16,11 @@ import (
 	"gojn/internal/admin/restore"
 )
 
-// The standby of a test cluster serves stale reads, so a client must ask the active NameNode first.
-var askInOrder = hadoop.Properties{"dfs.client.failover.random.order": "false"}
-
 var mixedJournals = []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours}
 
 // restoringOperator starts a mixed quorum. On a production site systemd runs the daemons, and otherwise Hadoop's scripts do.
 func restoringOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator.Operator {
-	o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, NameNodes: askInOrder})
+	o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals})
 	o.UsesScripts = !operator.IsProduction(site)
 	o.Begin(nil)
 	o.ResumeControllers()
@@ -146,7 +143,7 @@ func TestRestore_KeepsJournal(t *testing.T) {
 func TestRestore_SecureObserver(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "kerberos"})
-		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, Observer: true, NameNodes: askInOrder})
+		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, Observer: true})
 		o.UsesScripts = true
 		o.Begin(nil)
 		o.Observer.Kill()

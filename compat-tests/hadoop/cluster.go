@@ -167,6 +167,7 @@ func (c *Cluster) haProperties() Properties {
 		"dfs.ha.tail-edits.period":                    "1",
 		"dfs.ha.log-roll.period":                      "3",
 		"dfs.ha.allow.stale.reads":                    "true",
+		"dfs.client.failover.random.order":            "false", // or chance would decide whether the standby answers a read
 		GracefulFenceTimeout:                          "20000",
 	}.With(c.sharedEdits(c.Journals))
 	var ids []string
