@@ -30,6 +30,7 @@ var (
 var soakKeys = hacluster.TailKeys.With(hadoop.Properties{
 	"dfs.ha.log-roll.period":                "10",
 	"dfs.namenode.checkpoint.txns":          "5000",
+	"dfs.namenode.name.dir.restore":         "true", // after a failover has interrupted the end of a checkpoint
 	"dfs.namenode.checkpoint.check.period":  "5",
 	"dfs.namenode.num.checkpoints.retained": "3",
 	"dfs.namenode.num.extra.edits.retained": "5000",

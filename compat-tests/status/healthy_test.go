@@ -22,6 +22,8 @@ func TestStatus_StaysGreen(t *testing.T) {
 			"dfs.namenode.checkpoint.check.period":  "1",
 			"dfs.namenode.num.extra.edits.retained": "0",
 			"dfs.ha.log-roll.period":                "2",
+			// A NameNode takes its directory for failed if a failover interrupts the end of a checkpoint.
+			"dfs.namenode.name.dir.restore": "true",
 		}})
 		for _, j := range p.Journals {
 			check(t, j.Configure(p.Properties()))
