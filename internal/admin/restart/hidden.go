@@ -50,13 +50,17 @@ func withHiddenWriter(d diagnose.Diagnosis) (_ diagnose.Diagnosis, doubt string)
 }
 
 // IsAbandoned reports whether a journal whose NameNodes are not known has no writer left to wait for, as in a Kubernetes namespace that
-// is being deleted. A node must have been stopped, and the others must have gone without a call for longer than a standby's rolls would
-// allow. No host may be silent, because the standby may have died with it.
+// is being deleted. A node must have been stopped, and those that respond must have gone without a call for longer than a standby's rolls
+// would allow. While they are a majority, no host may be silent, because the standby may have died with it. Otherwise silence is normal:
+// a Service without a pod refuses only some connections.
 func IsAbandoned(d diagnose.Diagnosis) bool {
-	isStopped := func(n diagnose.Node) bool { return n.ConnectionRefused || n.NoSuchHost }
-	isQuiet := func(n diagnose.Node) bool {
-		return n.Reachable && n.Health != nil && (n.Health.LastCall == nil || n.Since(n.Health.LastCall.At) >= admin.DefaultLongestSilence)
+	stopped := d.Count(func(n diagnose.Node) bool { return n.ConnectionRefused || n.NoSuchHost })
+	reachable := d.Count(func(n diagnose.Node) bool { return n.Reachable })
+	mayHaveWriter := func(n diagnose.Node) bool {
+		return n.Reachable && (n.Health == nil || n.Health.LastCall != nil && n.Since(n.Health.LastCall.At) < admin.DefaultLongestSilence)
 	}
-	stopped, quiet := d.Count(isStopped), d.Count(isQuiet)
-	return len(d.NameNodes) == 0 && stopped > 0 && quiet > 0 && stopped+quiet == len(d.Nodes)
+	if len(d.NameNodes) > 0 || stopped == 0 || reachable == 0 || d.Count(mayHaveWriter) > 0 {
+		return false
+	}
+	return stopped+reachable == len(d.Nodes) || reachable <= len(d.Nodes)/2
 }
