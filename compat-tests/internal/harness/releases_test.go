@@ -29,3 +29,14 @@ func TestReleasesOfEachRun(t *testing.T) {
 		}
 	}
 }
+
+// TestRepeatsInSoak: the soak keeps the release check's release for a test's controls, and knows that it is a repeat.
+func TestRepeatsInSoak(t *testing.T) {
+	t.Setenv("COMPAT_LONG", "rest")
+	for on, want := range map[Releases][2]bool{{Long: "2.7.7 3.4.2"}: {false, true}, {Long: "2.7.7 3.4.2", Each: true}: {true, true}} {
+		list := on.WithRepeats(t)
+		if len(list) != 2 || [2]bool{on.IsRepeat(t, list[0]), on.IsRepeat(t, list[1])} != want {
+			t.Errorf("%+v has %d releases; want two, with the repeats %v", on, len(list), want)
+		}
+	}
+}

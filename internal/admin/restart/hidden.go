@@ -62,5 +62,5 @@ func IsAbandoned(d diagnose.Diagnosis) bool {
 	if len(d.NameNodes) > 0 || stopped == 0 || reachable == 0 || d.Count(mayHaveWriter) > 0 {
 		return false
 	}
-	return stopped+reachable == len(d.Nodes) || reachable <= len(d.Nodes)/2
+	return stopped+reachable == len(d.Nodes) || reachable < d.Majority
 }
