@@ -50,17 +50,17 @@ func withHiddenWriter(d diagnose.Diagnosis) (_ diagnose.Diagnosis, doubt string)
 }
 
 // IsAbandoned reports whether a journal whose NameNodes are not known has no writer left to wait for, as in a Kubernetes namespace that
-// is being deleted. A node must have been stopped, and those that respond must have gone without a call for longer than a standby's rolls
-// would allow. While they are a majority, no host may be silent, because the standby may have died with it. Otherwise silence is normal:
-// a Service without a pod refuses only some connections.
+// is being deleted. The nodes that respond must have gone without a call for longer than a standby's rolls would allow. While they are a
+// majority, the others must be stopped and not silent, because the standby may have died with a silent host. A minority does not wait for
+// that, since a Service without a pod refuses only some connections.
 func IsAbandoned(d diagnose.Diagnosis) bool {
 	stopped := d.Count(func(n diagnose.Node) bool { return n.ConnectionRefused || n.NoSuchHost })
 	reachable := d.Count(func(n diagnose.Node) bool { return n.Reachable })
 	mayHaveWriter := func(n diagnose.Node) bool {
 		return n.Reachable && (n.Health == nil || n.Health.LastCall != nil && n.Since(n.Health.LastCall.At) < admin.DefaultLongestSilence)
 	}
-	if len(d.NameNodes) > 0 || stopped == 0 || reachable == 0 || d.Count(mayHaveWriter) > 0 {
+	if len(d.NameNodes) > 0 || reachable == 0 || d.Count(mayHaveWriter) > 0 {
 		return false
 	}
-	return stopped+reachable == len(d.Nodes) || reachable < d.Majority
+	return reachable < d.Majority || stopped > 0 && stopped+reachable == len(d.Nodes)
 }

@@ -181,7 +181,9 @@ func TestIsAbandoned(t *testing.T) {
 		"namenodes; jn12 quiet; jn3 silent":                                  false,
 		"namenodes; jn1 Kind=java; jn23 down":                                false,
 		"nodes 5; namenodes; jn123 quiet; jn4 silent; jn5 down":              false,
-		"namenodes; jn1 quiet; jn2 silent; jn3 down":                         true,
+		"namenodes; jn1 quiet; jn23 silent":                                  true,
+		"namenodes; jn1 quiet Health.LastCall.At=239s; jn23 silent":          false,
+		"namenodes; jn123 quiet":                                             false,
 		"namenodes; jn123 down":                                              false,
 		"jn1 quiet; jn23 down":                                               false,
 	} {

@@ -62,7 +62,7 @@ func reasonNotToWait(journals []diagnose.Diagnosis) string {
 	case allHostsRemoved(journals):
 		return "none of the nodes' host names exists in DNS any more"
 	case inPod() && !slices.ContainsFunc(journals, func(d diagnose.Diagnosis) bool { return !restart.IsAbandoned(d) }):
-		return "a node is stopped, and no NameNode calls the others any more"
+		return "a node is down, and no NameNode calls the others any more"
 	}
 	return ""
 }

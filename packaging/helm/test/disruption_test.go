@@ -49,7 +49,7 @@ func TestDisruptions(t *testing.T) {
 	w.verify()
 
 	w.stop()
-	// One pod goes first. The last ones wait for four minutes without a call, and then for a refusal, which a Service sends only at times.
+	// One pod goes first. The last ones wait for four minutes without a call.
 	c.do("kubectl cordon -l kubernetes.io/os; k delete pod gojn-0; kubectl delete namespace hdfs --wait=false")
 	c.do("sleep 240")
 	c.await(noPods)
