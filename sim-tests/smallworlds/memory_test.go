@@ -18,6 +18,7 @@ var errTooLarge = errors.New("the search needs more memory than memoryLimit allo
 const memoryCheckInterval = 1 << 12
 
 func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // By default, collections take a quarter of the time.
 	debug.SetMemoryLimit(int64(memoryLimit + memoryLimit/4))
 	os.Exit(m.Run())
 }
