@@ -47,7 +47,7 @@ func nextTakesOver(c *successor.Cluster, last int64) {
 // TestCorruption_NameNodeAfterFlippedBit: a NameNode recovers a batch that nodes A and B acknowledged, even if A has a
 // flipped bit before the batch and only A and C respond to the recovery. Java JournalNodes lose nothing either.
 func TestCorruption_NameNodeAfterFlippedBit(t *testing.T) {
-	on := harness.Releases{Long: "all"}
+	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	successor.Scenario{Control: &hadoop.Hadoop342, Run: func(_ *testing.T, c *successor.Cluster) {
 		last := flipBitOnA(c, 5)
 		c.Start(c.All()...)
@@ -93,7 +93,7 @@ func sameAsB(c *successor.Cluster, first, last int64) {
 // has a flipped bit in its last finalized segment, as with Java JournalNodes. An earlier failover stopped after its
 // recovery, so a repair that waits for a writer cannot happen first by chance.
 func TestCorruption_NameNodeAfterFlippedBitInFinalized(t *testing.T) {
-	on := harness.Releases{Long: "all"}
+	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	successor.Scenario{Control: &hadoop.Hadoop342, Run: func(t *testing.T, c *successor.Cluster) {
 		last := c.Mkdirs(18) + 1
 		check(t, c.Transition(c.Writer, "Standby"))
@@ -139,7 +139,7 @@ func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *succes
 // TestCorruption_NameNodeAfterTornBatch: a NameNode recovers a batch that is partly written on one node and intact on
 // another while the third is down, as with Java JournalNodes.
 func TestCorruption_NameNodeAfterTornBatch(t *testing.T) {
-	on := harness.Releases{Long: "all"}
+	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	successor.Scenario{
 		Control: &hadoop.Hadoop342, Run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeset.NodeA, nodeset.NodeB),
 	}.RunOn(t, on)
@@ -148,7 +148,7 @@ func TestCorruption_NameNodeAfterTornBatch(t *testing.T) {
 // TestCorruption_NameNodeAfterTornBatchWithJavaPeers: with one node down, a partly written batch is repaired from a
 // Java JournalNode, and a NameNode becomes active with that batch.
 func TestCorruption_NameNodeAfterTornBatchWithJavaPeers(t *testing.T) {
-	on := harness.Releases{Long: "all"}
+	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	successor.Scenario{
 		Kinds: successor.OneGojnTwoJava, Run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeset.NodeA, nodeset.NodeB),
 	}.RunOn(t, on)

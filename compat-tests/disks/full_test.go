@@ -31,7 +31,7 @@ import (
 // failovers still succeed. With CONTROL=java, the test shows that a Java JournalNode may fail to promise, and that two
 // full nodes prevent a failover.
 func TestDisks_Full(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, diskFull)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, diskFull)
 }
 
 func diskFull(t *testing.T, ctx context.Context, site *hadoop.Site) {

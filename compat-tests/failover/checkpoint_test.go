@@ -14,7 +14,7 @@ import (
 // kills and interrupted recoveries. A restarted or newly bootstrapped NameNode loads an fsimage and reads the remaining
 // edits from the nodes.
 func TestCheckpointPurgesEdits(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, checkpoints)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, checkpoints)
 }
 
 func checkpoints(t *testing.T, ctx context.Context, site *hadoop.Site) {

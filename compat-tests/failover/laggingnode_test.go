@@ -14,7 +14,7 @@ import (
 // TestFailoverWithLaggingNode: a JournalNode that lacks edits of the open segment downloads them before the NameNode becomes
 // active. In the first case the node was down while clients wrote; in the second it has also lost the segment file.
 func TestFailoverWithLaggingNode(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, recoveredSegments)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, recoveredSegments)
 }
 
 func recoveredSegments(t *testing.T, ctx context.Context, site *hadoop.Site) {

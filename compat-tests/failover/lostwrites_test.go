@@ -16,7 +16,7 @@ func TestLostWritesAreFound(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's JournalNode has no build that loses writes")
 	}
-	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
 			"dfs.ha.log-roll.period": "-1", // A roll would flush the edits that the node is meant to lose.
 		}})

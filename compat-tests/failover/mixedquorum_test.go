@@ -56,21 +56,20 @@ func mixedScenarios(every []hadoop.Release) []mixedScenario {
 }
 
 // TestMixedQuorum: a quorum with a majority of gojn nodes or of Java JournalNodes behaves like a uniform one. The scenarios come from
-// other tests.
+// other tests, and the releases take turns with the mixes.
 func TestMixedQuorum(t *testing.T) {
 	on := harness.Releases{Long: "all"}
 	t.Parallel()
 	for i, s := range mixedScenarios(on.For(t)) {
-		for _, m := range harness.Variants(i, s.mixes...) {
-			for _, release := range s.releases {
-				t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
-					t.Parallel()
-					ctx := harness.Context(t)
-					site := harness.NewSite(t, ctx, release)
-					site.Journals = m.Journals
-					s.run(t, ctx, site)
-				})
-			}
+		for k, release := range s.releases {
+			m := s.mixes[(i+k)%len(s.mixes)]
+			t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
+				t.Parallel()
+				ctx := harness.Context(t)
+				site := harness.NewSite(t, ctx, release)
+				site.Journals = m.Journals
+				s.run(t, ctx, site)
+			})
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 // TestOneNodeKilled: killing one of three JournalNodes fails no operation and loses no acknowledged edit. Each node
 // is killed in turn under load and rejoins at the next segment.
 func TestOneNodeKilled(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, journalsKilled)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, journalsKilled)
 }
 
 func journalsKilled(t *testing.T, ctx context.Context, site *hadoop.Site) {

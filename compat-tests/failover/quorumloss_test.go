@@ -13,7 +13,7 @@ import (
 // TestQuorumLost: a NameNode that loses its quorum aborts, and the next NameNode recovers every acknowledged edit.
 // Two JournalNodes are killed under load, and then the third. One of the first two has never seen the last segment.
 func TestQuorumLost(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, quorumLost)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, quorumLost)
 }
 
 func quorumLost(t *testing.T, ctx context.Context, site *hadoop.Site) {

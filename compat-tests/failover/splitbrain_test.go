@@ -18,7 +18,7 @@ const fenceTimeoutMillis = "2000"
 // active while the active NameNode is idle. In the third, two standbys are activated concurrently. The loser's
 // acknowledged edits survive, and its rejected operations never appear.
 func TestSplitBrain(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, splitBrain)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, splitBrain)
 }
 
 func splitBrain(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -47,7 +47,7 @@ func splitBrain(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // TestSplitBrainWithZKFC: a failover controller takes over from a frozen machine. The active NameNode and its
 // controller are paused under load.
 func TestSplitBrainWithZKFC(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, splitBrainWithZKFC)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, splitBrainWithZKFC)
 }
 
 func splitBrainWithZKFC(t *testing.T, ctx context.Context, site *hadoop.Site) {

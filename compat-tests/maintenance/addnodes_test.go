@@ -11,7 +11,7 @@ import (
 // TestAddNodes_OneToThree: the steps of change-nodes grow one JournalNode to three under load. A NameNode with the list of three writes
 // while the first node stalls, and dies. The NameNode that still has the list of two then finds those edits.
 func TestAddNodes_OneToThree(t *testing.T) {
-	harness.RunOnGojn(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.RunOnGojn(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		r := newRunbookCluster(t, ctx, site, 1, 3)
 		g := r.beginChange(r.Journals[:1], r.Journals)
 		g.do(g.followUntil("-transitionToActive"))

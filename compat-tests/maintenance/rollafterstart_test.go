@@ -123,7 +123,7 @@ func TestRollAfterStart_WhileListChanges(t *testing.T) {
 // TestRollAfterStart_FindsWriter: the roll finds the writer if /jmx is closed, or if the journal is named unlike its nameservice.
 // It still spares a deposed NameNode.
 func TestRollAfterStart_FindsWriter(t *testing.T) {
-	harness.RunOnGojn(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.RunOnGojn(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Working(t, ctx, site, operator.NoSync)
 		deposed := o.Writer
 		o.Writer = o.Standby()

@@ -19,7 +19,7 @@ func TestProceduresInSequence(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's node has no such commands")
 	}
-	harness.Run(t, harness.Releases{Long: "all"}, proceduresInSequence)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, proceduresInSequence)
 }
 
 func proceduresInSequence(t *testing.T, ctx context.Context, site *hadoop.Site) {

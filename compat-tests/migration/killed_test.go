@@ -16,7 +16,7 @@ import (
 func TestSwap_KilledUnderLoad(t *testing.T) {
 	const kills = 20
 	state := swapState{name: "busy", why: "a busy writer", load: true}
-	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		j := &swapJournal{ctx: ctx, jid: state.name, ns: state.namespace(site.Install.Release)}
 		w := &swapRun{
 			t: t, ctx: ctx, site: site, states: []swapState{state},

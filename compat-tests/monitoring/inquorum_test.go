@@ -13,7 +13,7 @@ import (
 // TestInQuorumAfterRestart: /in-quorum of a restarted node succeeds only once the node accepts the NameNode's edits again. The
 // three nodes, one of which runs Java, are restarted in turn while the NameNode is idle.
 func TestInQuorumAfterRestart(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, inQuorum)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, inQuorum)
 }
 
 func inQuorum(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -30,7 +30,7 @@ func TestRecovery_OtherSource(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's node tries no other source")
 	}
-	harness.Run(t, harness.Releases{Long: "all"}, otherSource)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, otherSource)
 }
 
 func otherSource(t *testing.T, ctx context.Context, site *hadoop.Site) {

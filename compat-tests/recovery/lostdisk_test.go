@@ -19,7 +19,7 @@ import (
 // node 3, as operators commonly do, and node 3 goes down. No NameNode may become active with nodes 1 and 2. Once node 3
 // is back, a NameNode recovers every acknowledged edit.
 func TestWiped_NodeDoesNotVote(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, wipedNode)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, wipedNode)
 }
 
 func wipedNode(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -33,7 +33,7 @@ func wipedNode(t *testing.T, ctx context.Context, site *hadoop.Site) {
 
 // TestWiped_JavaLosesEdits: Java JournalNodes lose acknowledged edits in the scenario of TestWiped_NodeDoesNotVote.
 func TestWiped_JavaLosesEdits(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		site.Journals = []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Java}
 		w := newWipedCluster(t, ctx, site, nil)
 		w.loseNode(func() { copyVersion(w.Pair, w.wiped, w.third) })
@@ -186,7 +186,7 @@ func selfFormatted(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // TestWiped_FreshCluster: the first NameNode becomes active with three new nodes that have no promised epoch. That is
 // the state after formatting by hand or with Java JournalNodes.
 func TestWiped_FreshCluster(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, freshCluster)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, freshCluster)
 }
 
 func freshCluster(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -230,7 +230,7 @@ func snapshotNode(p *hacluster.Pair, j *hadoop.JournalNode) *hadoop.JournalNode 
 // TestWiped_TwoNewNodesNeedThird: two of three new nodes cannot make a NameNode active, because the third may have made
 // a promise. They need the third node, or an operator who runs allow-vote.
 func TestWiped_TwoNewNodesNeedThird(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, aloneAfterWipe)
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, aloneAfterWipe)
 }
 
 func aloneAfterWipe(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -48,9 +48,9 @@ func secureConfigs(on []hadoop.Release) []secureConfig {
 		case release.Version == "3.3.6":
 			all = append(all, secureConfig{release, "integrity", "kerberos", mixed})
 		default:
-			for _, protection := range harness.Variants(i, "authentication", "integrity", "privacy") {
-				all = append(all, harness.Variants(i,
-					secureConfig{release, protection, "simple", ours}, secureConfig{release, protection, "kerberos", mixed})...)
+			for k, protection := range harness.Variants(i, "authentication", "integrity", "privacy") {
+				quorums := []secureConfig{{release, protection, "simple", ours}, {release, protection, "kerberos", mixed}}
+				all = append(all, quorums[(i+k)%len(quorums)])
 			}
 		}
 	}

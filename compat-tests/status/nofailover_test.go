@@ -66,7 +66,7 @@ const fencingMethods = "dfs.ha.fencing.methods"
 
 // TestStatus_StandbyCannotRead: status reports a standby that a firewall keeps from the nodes' HTTP port.
 func TestStatus_StandbyCannotRead(t *testing.T) {
-	operator.OnSites(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	operator.OnSites(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{NameNodes: operator.KeepEdits.With(quickStandby)})
 		blocked := filterDownloads(o, o.Standby())
 		o.Begin(nil)

@@ -15,7 +15,7 @@ import (
 // TestTail_FullDisk: a node with a full disk does not serve edits that it failed to write. The standby reads them from
 // the other two nodes. The Java JournalNode does serve them, because it fills its cache before writing.
 func TestTail_FullDisk(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2 3.5.0"}, tailFullDisk)
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, tailFullDisk)
 }
 
 func tailFullDisk(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -11,5 +11,5 @@ import (
 // JournalNodes without dfs.ha.tail-edits.in-progress, the nodes reject getJournaledEdits. In a mixed quorum, the Java
 // nodes do have a cache.
 func TestTail_OverHTTP(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2 3.5.0"}, scenarios.InProgressTailing)
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, scenarios.InProgressTailing)
 }

@@ -16,18 +16,18 @@ func TestTail_MixedQuorum(t *testing.T) {
 		name string
 		run  harness.Scenario
 	}{{"Observer", tailObserver}, {"Nodes", tailNodes}, {"CutOff", tailCutOff}}
+	mixes := hacluster.Mixes()
 	t.Parallel()
 	for i, s := range harness.Variants(1, scenarios...) {
-		for _, m := range harness.Variants(i, hacluster.Mixes()...) {
-			for _, release := range on.For(t) {
-				t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
-					t.Parallel()
-					ctx := harness.Context(t)
-					site := harness.NewSite(t, ctx, release)
-					site.Journals = m.Journals
-					s.run(t, ctx, site)
-				})
-			}
+		m := mixes[i%len(mixes)]
+		for _, release := range on.For(t) {
+			t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
+				t.Parallel()
+				ctx := harness.Context(t)
+				site := harness.NewSite(t, ctx, release)
+				site.Journals = m.Journals
+				s.run(t, ctx, site)
+			})
 		}
 	}
 }

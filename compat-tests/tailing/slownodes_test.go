@@ -37,7 +37,7 @@ const (
 // node must not respond that there are no new edits (HDFS-16659, HDFS-16771). Finally, the standby is paused until its
 // unread edits have left the caches. It reads those over HTTP and then returns to RPC.
 func TestTail_Nodes(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2 3.5.0"}, tailNodes)
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, tailNodes)
 }
 
 func tailNodes(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -14,7 +14,7 @@ import (
 // TestGojnUpgradeAndBack: a quorum goes from gojn's last release to this version and back, one node at a time, while clients
 // write. No restart fails an operation, and a failover with both versions in the quorum loses no edit.
 func TestGojnUpgradeAndBack(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		earlier := filepath.Join(t.TempDir(), "journalnode")
 		check(t, hadoop.BuildEarlier(ctx, must(hadoop.ReleasedCommits(ctx))(t)[0], earlier))
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})

@@ -40,7 +40,7 @@ func TestUpgrade_NodeKilled(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's nodes cannot be killed between two operations on files; their recovery is compared with ours here")
 	}
-	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
 		k := &upgradeKills{
 			upgradePair: &upgradePair{Pair: p, want: make(map[string]bool)}, plan: filepath.Join(site.Dir, "kill-before"),

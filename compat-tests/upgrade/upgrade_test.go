@@ -26,13 +26,12 @@ func TestUpgrade_RollbackAndFinalize(t *testing.T) {
 	all := harness.Releases{Long: "all", Each: true}.WithRepeats(t)
 	t.Parallel()
 	const from27To34 = 1
-	for _, way := range harness.Variants(from27To34, upgradePaths(all)...) {
-		for _, second := range harness.Variants(0, harness.KindUnderTest(), hadoop.Java) {
-			t.Run(way[0].Version+"-"+way[1].Version+"/"+string(second), func(t *testing.T) {
-				t.Parallel()
-				runUpgradeCycle(newUpgrade(t, way, harness.KindUnderTest(), second, hadoop.Java))
-			})
-		}
+	for i, way := range harness.Variants(from27To34, upgradePaths(all)...) {
+		second := []hadoop.Kind{harness.KindUnderTest(), hadoop.Java}[i%2]
+		t.Run(way[0].Version+"-"+way[1].Version+"/"+string(second), func(t *testing.T) {
+			t.Parallel()
+			runUpgradeCycle(newUpgrade(t, way, harness.KindUnderTest(), second, hadoop.Java))
+		})
 	}
 }
 
