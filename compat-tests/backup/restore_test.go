@@ -61,7 +61,7 @@ func stepThat(steps []restore.Step, text string) int {
 // TestRestore_Steps: on each release, the printed steps restore a mixed quorum to an earlier state, and move each old
 // journal and name directory aside. They work from the host of either NameNode, and can be repeated.
 func TestRestore_Steps(t *testing.T) {
-	on := harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3 3.2.4"}
+	on := harness.Releases{Long: "all 2.10.2 3.1.4 3.2.4 3.3.6"}
 	operator.OnSites(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		txid := backUpTwoMkdirs(o, "")

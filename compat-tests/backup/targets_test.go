@@ -24,8 +24,8 @@ import (
 )
 
 // diffWanted compares a directory with the restore of txid 200 from a local backup. It leaves out the segment that raises the block
-// counters, because those follow the clock.
-const diffWanted = "diff -r -x 'edits_*201-*205' wanted "
+// counters, because those follow the clock. It has one operation less in Hadoop 2.
+const diffWanted = "diff -r -x 'edits_*201-*20[45]' wanted "
 
 const (
 	transferKey   = "dfs.data.transfer.protection"

@@ -17,6 +17,7 @@ import (
 	"gojn/compat-tests/internal/harness"
 	"gojn/compat-tests/internal/poll"
 	"gojn/hadooprpc"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/security/kerberos"
 )
 
@@ -150,6 +151,7 @@ func (o *Operator) RequireSuccess() {
 	var ok bool
 	o.Await("status exits with 0", func() bool { // A Java JournalNode downloads a missing segment only after the next edit.
 		text, ok = o.Status()
+		ok = ok || o.hasOnlyGapOfHadoop2(text)
 		return ok
 	})
 	if !ok || strings.Contains(text, "ZKFC") {
@@ -172,6 +174,14 @@ func (o *Operator) RequireSuccess() {
 	o.StopController(o.Standby())
 	o.StopController(o.Writer)
 	o.incident = incident{}
+}
+
+// hasOnlyGapOfHadoop2 reports whether status finds nothing but a gap on one Java JournalNode of Hadoop 2, which cannot download segments.
+// A slow node gets such a gap from -initializeSharedEdits, which exits as soon as a majority has the edits.
+func (o *Operator) hasOnlyGapOfHadoop2(status string) bool {
+	question := QuestionLine.FindStringSubmatch(status)
+	return question != nil && remedy.Section(question[2]) == remedy.NotFetched && strings.Count(status, "degraded") == 1 &&
+		strings.HasPrefix(o.Install.Release.Version, "2.") && o.nodeAt(o.machines(question[1])[0]).Kind == hadoop.Java
 }
 
 // RequireOwners checks that the daemons' user owns all files in their directories.
