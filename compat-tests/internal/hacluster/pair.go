@@ -23,7 +23,8 @@ import (
 const Clients = 4
 
 // GentlePause is the clients' pause between operations while processes are killed and restarted. It keeps the namespace
-// small enough to be read in full afterwards.
+// small enough to be read in full afterwards. From a second after one AwaitOps until the next, the clients take LongPause instead.
+// So a fault that follows AwaitOps meets the full load, and the JVMs that start afterwards get the CPUs.
 const GentlePause = 20 * time.Millisecond
 
 // LongPause is the clients' pause in tests that spend most of their time waiting.
@@ -87,9 +88,11 @@ func (p *Pair) StartLoad(pause time.Duration, addresses ...string) {
 	p.T.Helper()
 	root := fmt.Sprintf("/load%d", len(p.Roots))
 	p.Roots = append(p.Roots, root)
-	load, err := workload.Start(p.Ctx, p.History, workload.Options{
-		Root: root, Clients: Clients, Pause: pause, Addresses: addresses, Login: p.Login,
-	})
+	options := workload.Options{Root: root, Clients: Clients, Pause: pause, Addresses: addresses, Login: p.Login}
+	if pause == GentlePause {
+		options.RestPause = LongPause
+	}
+	load, err := workload.Start(p.Ctx, p.History, options)
 	check(p.T, err)
 	p.Load = load
 	p.T.Cleanup(func() { _ = load.Stop() }) // StopLoad checks the error, unless the test fails earlier.
@@ -99,7 +102,11 @@ func (p *Pair) StartLoad(pause time.Duration, addresses ...string) {
 func (p *Pair) AwaitOps(n int64) {
 	p.T.Helper()
 	target := p.Load.Done() + n
-	if !poll.Until(p.Ctx, 2*time.Minute, 20*time.Millisecond, func() bool { return p.Load.Done() >= target }) {
+	isReached := func() bool {
+		p.Load.Hurry()
+		return p.Load.Done() >= target
+	}
+	if !poll.Until(p.Ctx, 2*time.Minute, 20*time.Millisecond, isReached) {
 		p.T.Fatalf("the clients have done %d operations, waiting for %d", p.Load.Done(), target)
 	}
 }

@@ -22,11 +22,12 @@ const folders = 4
 
 // A Load is a set of clients that run concurrently until they are stopped.
 type Load struct {
-	done   atomic.Int64 // acknowledged operations
-	stop   chan struct{}
-	once   sync.Once
-	all    sync.WaitGroup
-	cancel context.CancelFunc
+	done    atomic.Int64 // acknowledged operations
+	awaited atomic.Int64 // when Hurry was last called, in Unix milliseconds
+	stop    chan struct{}
+	once    sync.Once
+	all     sync.WaitGroup
+	cancel  context.CancelFunc
 
 	mu   sync.Mutex
 	errs []error
@@ -37,6 +38,7 @@ type Options struct {
 	Root      string          // HDFS directory to work in; must not exist
 	Clients   int             // number of concurrent clients
 	Pause     time.Duration   // delay between a client's operations
+	RestPause time.Duration   // if longer, replaces Pause from one second after each Hurry
 	Addresses []string        // RPC addresses of the NameNodes
 	Login     *kerberos.Login // nil without Kerberos
 }
@@ -61,7 +63,7 @@ func Start(ctx context.Context, history *oracle.History, o Options) (*Load, erro
 		dir := fmt.Sprintf("%s/c%d", o.Root, i)
 		w := &worker{
 			load: l, history: history, session: session{login: o.Login, addresses: o.Addresses, home: dir}, pause: o.Pause,
-			dir: dir, random: rand.New(rand.NewPCG(uint64(i), 7)),
+			restPause: o.RestPause, dir: dir, random: rand.New(rand.NewPCG(uint64(i), 7)),
 		}
 		l.all.Go(func() {
 			defer w.session.close()
@@ -78,6 +80,9 @@ func Start(ctx context.Context, history *oracle.History, o Options) (*Load, erro
 // Done returns the number of operations acknowledged so far.
 func (l *Load) Done() int64 { return l.done.Load() }
 
+// Hurry has the clients work at their full rate for another second, after which they rest.
+func (l *Load) Hurry() { l.awaited.Store(time.Now().UnixMilli()) }
+
 // Stop waits for every client to finish its current operation and exit. It returns the errors of clients that had to
 // give up. Failed operations are not errors.
 func (l *Load) Stop() error {
@@ -91,24 +96,28 @@ func (l *Load) Stop() error {
 
 // worker is one client.
 type worker struct {
-	load    *Load
-	history *oracle.History
-	session session
-	pause   time.Duration
-	dir     string
-	random  *rand.Rand
-	next    int
-	began   int              // History.Begin mark of the current operation
-	known   []*oracle.Object // existing objects whose state is certain
+	load             *Load
+	history          *oracle.History
+	session          session
+	pause, restPause time.Duration
+	dir              string
+	random           *rand.Rand
+	next             int
+	began            int              // History.Begin mark of the current operation
+	known            []*oracle.Object // existing objects whose state is certain
 }
 
 // run works until the load is stopped.
 func (w *worker) run(ctx context.Context) error {
 	for {
+		pause := w.pause
+		if awaited := w.load.awaited.Load(); awaited > 0 && time.Since(time.UnixMilli(awaited)) > time.Second {
+			pause = max(pause, w.restPause)
+		}
 		select {
 		case <-w.load.stop:
 			return nil
-		case <-time.After(w.pause):
+		case <-time.After(pause):
 		}
 		client, err := w.session.get(ctx, w.load.stop)
 		if errors.Is(err, errStopped) {
