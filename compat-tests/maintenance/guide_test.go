@@ -197,15 +197,26 @@ func (g *guidedChange) do(advice change.Advice) {
 
 // failOverWithoutOldNodes kills as many nodes as the new list can spare, beginning with those that have been there longest. It then fails
 // over, and checks that no acknowledged operation is missing.
+//
+// Hadoop 2.7 fails over first. Its standby, if it has never asked for a roll, does not take over until every call that it has queued for
+// a dead node has failed (HADOOP-10219). Each takes ten seconds, and these tests tail every second.
 func (g *guidedChange) failOverWithoutOldNodes() {
 	g.T.Helper()
-	for _, j := range g.to[:len(g.to)/2] {
-		j.Kill()
+	spare := g.to[:len(g.to)/2]
+	if g.Install.Release.Version != hadoop.Hadoop277.Version {
+		for _, j := range spare {
+			j.Kill()
+		}
 	}
 	for _, p := range g.pairs {
 		active, standby := p.Roles()
 		must(p.HAAdmin(g.Ctx, "-failover", active.ID, standby.ID))(g.T)
 		check(g.T, standby.WaitState(g.Ctx, "active"))
+	}
+	for _, j := range spare {
+		j.Kill()
+	}
+	for _, p := range g.pairs {
 		p.AwaitOps(50)
 		p.StopLoad()
 		p.RollAndAwaitStandby()
