@@ -61,9 +61,12 @@ type wipedCluster struct {
 // newWipedCluster starts a cluster whose JournalNodes are configured as peers. The extra properties apply to the node
 // that will be emptied.
 func newWipedCluster(t *testing.T, ctx context.Context, site *hadoop.Site, extra hadoop.Properties) *wipedCluster {
-	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
-		"dfs.ha.log-roll.period": "-1", // the segment must not end while a node is down
-	}})
+	keys := hadoop.Properties{"dfs.ha.log-roll.period": "-1"} // The segment must not end while a node is down.
+	if site.Install.Release.Version == hadoop.Hadoop277.Version {
+		// Before it takes over, this standby waits for its calls to a dead node (HADOOP-10219). They must end within the short tail period.
+		keys["ipc.client.connect.retry.interval"] = "50"
+	}
+	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: keys})
 	p.ConfigurePeers(nil)
 	w := &wipedCluster{Pair: p, wiped: p.Journals[0], behind: p.Journals[1], third: p.Journals[2]}
 	check(t, w.wiped.Configure(p.PeerKeys().With(extra)))
