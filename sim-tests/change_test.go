@@ -459,7 +459,8 @@ func (o *changeOperator) runHAAdmin(target int) error {
 	return nil
 }
 
-// answer answers a question truthfully. Of the faults that are left to status, only a wiped disk does not pass by itself.
+// answer answers a question truthfully. Of the faults that are left to status, two do not pass by themselves: a wiped disk, and a new node
+// that the NameNodes list before it has ever run.
 func (o *changeOperator) answer(advice change.Advice) {
 	text := advice.Question.Text
 	o.count("change: is asked: " + text[:strings.Index(text, "?")])
@@ -473,6 +474,9 @@ func (o *changeOperator) answer(advice change.Advice) {
 		o.inSafeMode = nil
 	case strings.Contains(text, "--lost") && o.declareLost():
 	case o.wiped != nil && o.rejoin():
+	case strings.Contains(advice.Reason, "stays, but is not running") && slices.Contains(o.added(), n.id) && !n.formatted():
+		n.start()
+		o.wiped = n
 	case strings.Contains(text, "move the directory"):
 		n.crash(history.Stop)
 		n.disk.wipe()
