@@ -477,6 +477,8 @@ func (o *changeOperator) answer(advice change.Advice) {
 	case strings.Contains(advice.Reason, "stays, but is not running") && slices.Contains(o.added(), n.id) && !n.formatted():
 		n.start()
 		o.wiped = n
+	case o.firewall && strings.Contains(text, "Why does its download fail"): // The node shares its host with a NameNode.
+		o.setFirewall(open)
 	case strings.Contains(text, "move the directory"):
 		n.crash(history.Stop)
 		n.disk.wipe()
