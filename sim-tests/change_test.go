@@ -508,6 +508,9 @@ func (o *changeOperator) answerLastList(question string) {
 		if o.newestWriter() == nil {
 			o.activate(id)
 		}
+		if o.newestWriter() == nil && o.firewall { // The NameNode's log names the node that it cannot reach.
+			o.setFirewall(open)
+		}
 	case distance(guess, last) <= 1:
 		o.goBack(guess)
 	default:

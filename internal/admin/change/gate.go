@@ -39,6 +39,8 @@ func (g guide) checkLeavingNode() Advice {
 func (g guide) completeQuorum() Advice {
 	for _, node := range g.staying() {
 		switch n := g.diagnosisOf(node); {
+		case !n.Votes && g.Diagnosis.WaitsForRoll(n) && g.hasOtherList(node): // It accepts no roll until the nodes of its own list answer it.
+			return g.restartNode(node, g.current)
 		case !n.Dependable && g.Diagnosis.WaitsForRoll(n):
 			return g.rollFor(n)
 		case !n.Dependable:

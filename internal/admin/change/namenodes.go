@@ -39,9 +39,10 @@ func (g guide) startNameNodes() Advice {
 			then(g.ifFilesMatch("systemctl start "+remedy.NameNodeUnit, down...)...))
 }
 
-// untried returns the nodes that a failover with the list depends on, although no NameNode is known to have written to them.
+// untried returns the nodes that a failover with the list depends on, although the standbys are not known to reach them. A new node
+// counts even if the active NameNode has written to it, because a firewall may admit only that host.
 func (g guide) untried(list List) List {
-	nodes := without(g.voters(list), g.LastActive)
+	nodes := without(g.voters(list), g.LastActive.where(g.From.has))
 	if len(g.voters(list))-len(nodes) >= quorum.Majority(len(list)) {
 		return nil
 	}
