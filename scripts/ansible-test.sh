@@ -349,14 +349,15 @@ grows_to_five() {
 }
 
 switches_back() {
-  local before first back
+  local before first back host spare=(m4)
+  [ "$kind" != tdp ] || spare+=(m5) # Five nodes can spare two.
   before=$(each what_runs)
   back=(rollout -e gojn_service_runs=java --limit "$(sed 's/:journalnode/*/g; s/ /,/g' <<<"$before")")
-  on m4 inside systemctl stop $unit
+  for host in "${spare[@]}"; do on "$host" inside systemctl stop $unit; done
   first=$(on m1 pid)
   moment=2 kill_at 'Keep waiting' "$oldest" "${back[@]}"
   expect "a wait prints its reason once" 1 count 'no: ns1: .*m4:8485'
-  on m4 inside systemctl start $unit
+  for host in "${spare[@]}"; do on "$host" inside systemctl start $unit; done
   expect "the killed run's wait would have ended" "*yes: *" journalnode safe-to-restart --wait --roll
   sleep 5
   expect "but nothing has restarted its node" "$first" on m1 pid
