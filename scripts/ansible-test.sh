@@ -2,11 +2,10 @@
 # Lints the playbooks, and runs them over ssh against booted Debian hosts with ZKFCs, while a client writes. Runs are killed and repeated.
 # Ansible, the KDC and the client are this machine's programs, in the hosts' network. The argument selects the site:
 #
-#   kerberos  has only /etc/hadoop/conf
-#   simple    is the same without Kerberos
-#   tdp       has Kerberos and a directory for each daemon; it also grows to five nodes
-#   restore   is like kerberos, with two DataNodes; it only replaces a master, and restores a backup
-#   master    is like kerberos, with the manual's keys for a dead machine; it only loses a master, and replaces it in both ways
+#   tdp      has Kerberos and a directory for each daemon; it also grows to five nodes
+#   simple   has no Kerberos, and only /etc/hadoop/conf
+#   restore  has Kerberos, only /etc/hadoop/conf, and two DataNodes; it only replaces a master, and restores a backup
+#   master   is like restore, with the manual's keys for a dead machine; it only loses a master, and replaces it in both ways
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=$1 hosts=(m1 m2 m3 m4) jn_conf=conf nn_conf=conf
