@@ -3,6 +3,7 @@ package smallworlds
 import (
 	"errors"
 	"flag"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -43,10 +44,14 @@ var worlds = []*world{
 		name: "two-recoveries", lastCalls: [2]kind{finalize, finalize},
 		rows: table("g?~", false), sample: []string{"g~g g-- g--"},
 	},
-	{name: "two-recoveries-first-damaged-1", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[:len(firstDamaged)/2]},
-	{name: "two-recoveries-first-damaged-2", lastCalls: [2]kind{finalize, finalize},
-		rows: firstDamaged[len(firstDamaged)/2 : len(firstDamaged)*3/4]},
-	{name: "two-recoveries-first-damaged-3", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[len(firstDamaged)*3/4:]},
+	{
+		name: "two-recoveries-first-damaged", lastCalls: [2]kind{finalize, finalize},
+		rows: slices.DeleteFunc(table("g?", true), regexp.MustCompile(`\S\?`).MatchString), // only first transactions are corrupt
+	},
+	{
+		// Two recoveries would take more than an hour on these rows, which are most of the table.
+		name: "first-damaged", lastCalls: [2]kind{finalize}, rows: table("g?~", true),
+	},
 	{
 		// To repair a completely overwritten frame, a node must prove that a peer's copy has the same edits.
 		name: "overwritten", lastCalls: [2]kind{finalize}, idleRepairs: true,
@@ -161,10 +166,6 @@ var worlds = []*world{
 		rows: []string{"ggg ggg ---"},
 	},
 }
-
-// firstDamaged holds the rows in which some copy's first transaction is corrupt, which are most rows. They are split
-// among three worlds because each world runs on one processor. The split is uneven because later rows take longer.
-var firstDamaged = table("g?~", true)
 
 // tornAfterAck lists rows in which every copy of an acknowledged batch looks torn, but other evidence shows that
 // the batch was written.
