@@ -34,7 +34,7 @@ serves() {
 for module in . internal/tools; do go -C "$module" mod download; done
 
 new_root trixie git make sudo
-git clone -q --bare --no-hardlinks . "$work/root/srv/gojn.git"
+git clone -q --bare --no-hardlinks --dissociate . "$work/root/srv/gojn.git"
 boot trixie --bind-ro="$(go env GOROOT):/opt/go" --bind-ro="$(go env GOMODCACHE)/cache/download:/opt/modules"
 printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$(inside hostname)" | inside tee /etc/hosts >/dev/null # as Debian's installer does
 inside useradd --create-home user
