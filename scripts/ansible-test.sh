@@ -5,7 +5,7 @@
 #   tdp      has Kerberos and a directory for each daemon; it also grows to five nodes
 #   simple   has no Kerberos, and only /etc/hadoop/conf
 #   restore  has Kerberos, only /etc/hadoop/conf, and two DataNodes; it only replaces a master, and restores a backup
-#   master   is like restore, with the manual's keys for a dead machine; it only loses a master, and replaces it in both ways
+#   master   is like restore, with one DataNode and the manual's keys for a dead machine; it only replaces a lost master, in both ways
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=$1 hosts=(m1 m2 m3 m4) jn_conf=conf nn_conf=conf
@@ -348,15 +348,15 @@ grows_to_five() {
 }
 
 switches_back() {
-  local before first back host spare=(m4)
-  [ "$kind" != tdp ] || spare+=(m5) # Five nodes can spare two.
+  local before first back host stopped=(m4)
+  [ "$kind" != tdp ] || stopped+=(m5) # Five nodes can spare two.
   before=$(each what_runs)
   back=(rollout -e gojn_service_runs=java --limit "$(sed 's/:journalnode/*/g; s/ /,/g' <<<"$before")")
-  for host in "${spare[@]}"; do on "$host" inside systemctl stop $unit; done
+  for host in "${stopped[@]}"; do on "$host" inside systemctl stop $unit; done
   first=$(on m1 pid)
   moment=2 kill_at 'Keep waiting' "$oldest" "${back[@]}"
   expect "a wait prints its reason once" 1 count 'no: ns1: .*m4:8485'
-  for host in "${spare[@]}"; do on "$host" inside systemctl start $unit; done
+  for host in "${stopped[@]}"; do on "$host" inside systemctl start $unit; done
   expect "the killed run's wait would have ended" "*yes: *" journalnode safe-to-restart --wait --roll
   sleep 5
   expect "but nothing has restarted its node" "$first" on m1 pid

@@ -303,8 +303,8 @@ func (w *world) explore(t *testing.T, rows []string) {
 			if err := x.explore(x.begin(rows[tried])); errors.Is(err, errTooLarge) {
 				t.Fatalf("row %s: %v", rows[tried], err)
 			} else if err != nil {
-				t.Fatalf("a rule is broken: %v\nRepeat it: go test ./sim-tests/smallworlds -run '%s$' -worlds.from '%s'",
-					err, t.Name(), rows[tried])
+				t.Fatalf("a rule is broken: %v\nRepeat it: go test ./sim-tests/smallworlds -run 'TestSmallWorlds/^%s$' -worlds.from '%s'",
+					err, w.name, rows[tried])
 			}
 			hasRoom = len(x.states) < maxStates && liveHeap() < memoryLimit/2
 		}
