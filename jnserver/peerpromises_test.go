@@ -68,6 +68,8 @@ func TestPeerEpochIsReportedToNameNodes(t *testing.T) {
 		jt.NewWriter(t, j, 1010)
 		ask(peer, 1020, 1010, 0)
 		ask(name, 0, 1010, 0) // The delay begins again.
+		time.Sleep(5 * time.Second)
+		ask(name, 0, 1020, 0)
 		jt.Must(t, j.Format(format))
 		ask(name, 0, 0, 0)
 	})

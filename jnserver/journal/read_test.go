@@ -99,3 +99,22 @@ func TestClosedJournalReadsNoEpoch(t *testing.T) {
 	_, err := j.LastPromisedEpoch()
 	wantCause(t, err, journal.ErrClosed)
 }
+
+// TestDownloadIsUrgentInATakeover: a download is urgent from a NameNode's election until its first segment.
+func TestDownloadIsUrgentInATakeover(t *testing.T) {
+	j, w := jt.Written(t, jt.NewEnv(memfs.New(), jt.NoFetch))
+	want := func(urgent bool) {
+		t.Helper()
+		r, err := j.OpenSegment(1, false)
+		jt.Must(t, err)
+		if jt.Must(t, r.File.Close()); r.Urgent != urgent {
+			t.Errorf("urgent: %t", r.Urgent)
+		}
+	}
+	want(false)
+	w = jt.NewWriter(t, j, w.Epoch+1)
+	want(true)
+	jt.Must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	jt.Must(t, j.StartLogSegment(w.Info(), 9, jt.Layout))
+	want(false)
+}

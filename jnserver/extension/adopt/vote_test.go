@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/jnserver/extension/adopt"
 	"gojn/jnserver/jnservertest"
 	st "gojn/storage/storagetest"
 )
@@ -59,4 +60,28 @@ func TestCorruptMarkerBlocksVote(t *testing.T) {
 	}
 	st.Must(t, d.Guard.BeforeWriter())
 	st.Must(t, d.Guard.Objection())
+}
+
+// TestObjectsAfterStart: a stopped node will not vote if its writer epoch differs from the one in gojn.refused, unless that record is
+// obsolete.
+func TestObjectsAfterStart(t *testing.T) {
+	const rejected = "edits_0000000000000000001-0000000000000000002.rejected"
+	for name, c := range map[string]struct {
+		files map[string]string
+		want  bool
+	}{
+		"no record":                      {map[string]string{"last-writer-epoch": "3\n"}, false},
+		"an older epoch was copied in":   {map[string]string{"last-writer-epoch": "3\n", "gojn.refused": "5\n"}, true},
+		"the own epoch was restored":     {map[string]string{"last-writer-epoch": "5\n", "gojn.refused": "5\n"}, false},
+		"a rejected file alone":          {map[string]string{"last-writer-epoch": "5\n", "gojn.refused": "5\n", rejected: ""}, false},
+		"a rejected file with its epoch": {map[string]string{"last-writer-epoch": "7\n", "gojn.refused": "5\n", rejected: ""}, true},
+	} {
+		mem := st.Formatted(t).DurableCopy()
+		for file, text := range c.files {
+			st.WriteTo(t, mem, st.CurrentDir+"/"+file, []byte(text))
+		}
+		if got, err := adopt.ObjectsAfterStart(mem, st.CurrentDir); got != c.want || err != nil {
+			t.Errorf("%s: %t, %v", name, got, err)
+		}
+	}
 }

@@ -3,10 +3,12 @@ package fulldisk
 import (
 	"bytes"
 	"compress/flate"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -186,6 +188,112 @@ func TestFillRecoversFromInterruption(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+// TestFullReserveCostsLittle: a batch does not access a full reserve, and a roll only checks its size. If that has changed, the file is
+// verified again.
+func TestFullReserveCostsLittle(t *testing.T) {
+	mem := newDisk(t)
+	var ops []string
+	r := newFile(memfs.Inject(mem, func(op memfs.Op) error {
+		ops = append(ops, op.Kind)
+		return nil
+	}))
+	must(t, r.Fill())
+	ops = nil
+	if must(t, errors.Join(r.FillForPromises(), r.Fill())); !slices.Equal(ops, []string{"stat"}) {
+		t.Errorf("the operations are %q", ops)
+	}
+	writeReserve(t, mem, make([]byte, chunkSize))
+	if must(t, r.Fill()); !bytes.Equal(readReserve(t, mem), fillerBytes(0, smallSize.total())) {
+		t.Error("the zeros of another process count as reserved")
+	}
+}
+
+// TestFillOnNearlyFullDisk: the reserve keeps the whole chunks that fit, durably. Edits are accepted if those cover the promises.
+func TestFillOnNearlyFullDisk(t *testing.T) {
+	for _, fits := range []int64{smallSize.Promises - chunkSize, smallSize.Promises} {
+		mem := newDisk(t)
+		mem.SetSpace(fits+chunkSize/2, 100, syscall.ENOSPC)
+		r := newFile(mem)
+		err := r.Fill()
+		durable := int64(len(readReserve(t, mem.CrashClone(nil))))
+		if (err == nil) != (fits == smallSize.Promises) || r.State().Left != fits || durable != fits {
+			t.Errorf("with room for %d bytes, %d are durable: %+v, %v", fits, durable, r.State(), err)
+		}
+	}
+}
+
+// TestFillKeepsAnEarlierReserve: the contents stay the same across releases, because a rewrite would first give up the space. What exceeds
+// the wanted size is released.
+func TestFillKeepsAnEarlierReserve(t *testing.T) {
+	if got := binary.LittleEndian.Uint64(fillerBytes(0, 8)); got != 0xe220a8397b1dcdaf { // the first output of SplitMix64
+		t.Errorf("the reserve begins with %x", got)
+	}
+	mem := newDisk(t)
+	writeReserve(t, mem, fillerBytes(0, 2*chunkSize))
+	r := newFile(mem)
+	r.Size = ReserveSize{Promises: chunkSize + 100}
+	if must(t, r.Fill()); !bytes.Equal(readReserve(t, mem), fillerBytes(0, chunkSize+100)) {
+		t.Errorf("%+v", r.State())
+	}
+}
+
+// TestWhatIsFreedFirst: a segment takes the expendable files before the reserve, and a promise takes the reserve first. If the reserve
+// cannot be truncated, only a promise may delete it.
+func TestWhatIsFreedFirst(t *testing.T) {
+	for _, c := range []struct {
+		name                            string
+		forSegment, spare, cannotShrink bool
+		wantFreed, wantSpareUsed        bool
+		wantLeft                        int64
+	}{
+		{name: "a segment", forSegment: true, spare: true, wantFreed: true, wantSpareUsed: true, wantLeft: smallSize.total()},
+		{name: "a promise", spare: true, wantFreed: true, wantLeft: smallSize.total() - chunkSize},
+		{name: "a segment, without truncation", forSegment: true, cannotShrink: true, wantLeft: smallSize.total()},
+		{name: "a promise, without truncation", cannotShrink: true, wantFreed: true},
+	} {
+		mem := newDisk(t)
+		must(t, newFile(mem).Fill())
+		r := newFile(memfs.Inject(mem, func(op memfs.Op) error {
+			if c.cannotShrink && op.Kind == "truncate" {
+				return syscall.ENOSPC
+			}
+			return nil
+		}))
+		spareUsed := false
+		r.Spare = func() bool {
+			spareUsed = c.spare
+			return c.spare
+		}
+		free := r.FreeSpace
+		if c.forSegment {
+			free = r.FreeSpaceForSegment
+		}
+		freed := free(syscall.ENOSPC)
+		if r.Stat(); freed != c.wantFreed || spareUsed != c.wantSpareUsed || r.State().Left != c.wantLeft {
+			t.Errorf("%s: freed: %t, expendable files deleted: %t, %+v", c.name, freed, spareUsed, r.State())
+		}
+	}
+}
+
+// TestOnlyCreationUsesTheReserve: FS releases space to create a file, but not to open one.
+func TestOnlyCreationUsesTheReserve(t *testing.T) {
+	for _, flag := range []int{os.O_RDWR, os.O_RDWR | os.O_CREATE} {
+		mem := newDisk(t)
+		r := newFile(mem)
+		must(t, r.Fill())
+		full := memfs.Inject(mem, func(memfs.Op) error {
+			if !r.State().Short() {
+				return syscall.ENOSPC
+			}
+			return nil
+		})
+		creates := flag&os.O_CREATE != 0
+		if _, err := (FS{FS: full, File: r}).OpenFile("/jn/file", flag, 0o600); (err == nil) != creates || r.State().Short() != creates {
+			t.Errorf("flag %x: %v, %+v", flag, err, r.State())
 		}
 	}
 }
