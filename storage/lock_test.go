@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"gojn/internal/base/javaerr"
@@ -292,5 +293,14 @@ func TestLockTruncatesOnlyZeros(t *testing.T) {
 	}))
 	if strings.TrimRight(before, "\x00") != st.Owner {
 		t.Errorf("the file was truncated while it had %q", before)
+	}
+}
+
+// TestLockOnFailingDisk: a journal does not open if the disk fails to write in_use.lock.
+func TestLockOnFailingDisk(t *testing.T) {
+	fsys, failing := st.FailingAt(st.Formatted(t).DurableCopy(), "writeat", "in_use.lock")
+	*failing = true
+	if _, err := storage.Open(st.Options(fsys)); !errors.Is(err, syscall.EIO) {
+		t.Errorf("Open = %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"gojn/storage"
 	"gojn/storage/editlog"
 	st "gojn/storage/storagetest"
+	"gojn/storage/storagetest/frame"
 )
 
 // TestLatestSegmentKeepsDamage: a last segment whose first transaction is damaged is not set aside as empty.
@@ -101,11 +102,14 @@ func TestEmptySegmentOfAWipedNode(t *testing.T) {
 // It does not read a segment that its writer has closed.
 func TestFinalizeTruncatesOnlyPadding(t *testing.T) {
 	padded := st.SegmentFile(7, 9) + strings.Repeat("\xff", 8192)
+	fullBlock := st.SegmentFile(7, 8)
+	fullBlock += string(frame.Encode(4, 9, make([]byte, 4096-len(fullBlock)-len(frame.Encode(4, 9, nil)))))
 	for name, c := range map[string]struct {
 		content     string
 		closed, cut bool
 	}{
 		"padding":              {content: padded, cut: true},
+		"after a full block":   {content: fullBlock + strings.Repeat("\xff", 4096), cut: true},
 		"one block":            {content: padded[:4096]},
 		"an edit after a hole": {content: padded + st.OtherEdit(20)},
 		"no lock":              {content: padded, closed: true},

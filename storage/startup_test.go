@@ -561,3 +561,22 @@ func TestBackgroundWorkStopsWhenDirectoryIsLost(t *testing.T) {
 		}
 	}
 }
+
+// TestCurrentAfterStart: in an interrupted upgrade or rollback, the directory that a start would bring back counts as current/.
+func TestCurrentAfterStart(t *testing.T) {
+	for name, c := range map[string]struct {
+		disk  *st.Disk
+		want  string
+		fails bool
+	}{
+		"formatted":     {disk: st.Formatted(t), want: st.CurrentDir},
+		"not formatted": {disk: st.NewDisk(t)},
+		"in an upgrade": {disk: st.Formatted(t).Rename("current", "previous.tmp"), want: st.RootDir + "/previous.tmp"},
+		"in a rollback": {disk: st.Formatted(t).CopyDir("current", "previous").Rename("current", "removed.tmp"), want: st.RootDir + "/removed.tmp"},
+		"inconsistent":  {disk: st.Formatted(t).Rename("current", "previous"), fails: true},
+	} {
+		if got, err := storage.ViewOf(c.disk.Mem, st.RootDir).CurrentAfterStart(); got != c.want || (err != nil) != c.fails {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
+}

@@ -136,6 +136,7 @@ func TestSearchAddsJournalsInUse(t *testing.T) {
 		"closed before a restart": {closed: true, stops: true, notes: 1},
 		"no open segment":         {closed: true},
 		"selected":                {closed: true, selected: []string{"ns2"}, added: true, notes: 1},
+		"idle and selected":       {age: time.Hour, selected: []string{"ns2"}, added: true, notes: 1},
 		"another is selected":     {selected: []string{"ns3"}},
 		"a nameservice":           {closed: true, keys: []string{"dfs.nameservices", "ns1,ns2"}, added: true, notes: 1},
 	} {
@@ -268,5 +269,34 @@ func TestCheckSafeToQuery(t *testing.T) {
 		if err := c.checkSafeToQuery(t.Context(), jn(1), ns1, test.jid); !errorMatches(err, test.want) {
 			t.Errorf("%+v: %v", test, err)
 		}
+	}
+}
+
+// TestSearchSkipsRetiredJournal: a journal is skipped only if each gojn node has marked it since the last edit. Java JournalNodes have
+// no mark, so they alone never retire it.
+func TestSearchSkipsRetiredJournal(t *testing.T) {
+	const marked, markedEarlier, unmarked, java = "marked", "marked before the edit", "unmarked", "java"
+	for _, test := range []struct {
+		nodes []string
+		added bool
+	}{
+		{[]string{marked, marked, java}, false},
+		{[]string{marked, unmarked, marked}, true},
+		{[]string{marked, markedEarlier, marked}, true},
+		{[]string{java, java, java}, true},
+	} {
+		runWithFakeClock(t, strings.Join(test.nodes, ", "), func(t *testing.T) {
+			var nodes []*fakeNode
+			for _, kind := range test.nodes {
+				n := nodeWithNS2(10 * time.Minute)
+				n.java = kind == java
+				n.health.RetiredAt = map[string]time.Time{marked: time.Now(), markedEarlier: time.Now().Add(-time.Hour)}[kind]
+				nodes = append(nodes, n)
+			}
+			c := fakeCluster{nodes: nodes, noRPC: true}.open(t)
+			if c.FindJournalsOnAllNodes(t.Context()); hasJournal(c.Journals, "ns2") != test.added {
+				t.Error(c.Journals)
+			}
+		})
 	}
 }

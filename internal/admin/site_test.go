@@ -81,6 +81,15 @@ func TestConfiguredNameNodes_Precedence(t *testing.T) {
 	}
 }
 
+// TestConfiguredNameNodes_Ignored: only the ignored NameNode is left out.
+func TestConfiguredNameNodes_Ignored(t *testing.T) {
+	c := openSite(t, "dfs.namenode.rpc-address.ns1.a", "h1:1", "dfs.namenode.rpc-address.ns1.b", "h2:1")
+	all, err := c.WithoutNameNodes([]NameNode{{Address: "h1:1"}}).ConfiguredNameNodes(t.Context(), c.Journals[0])
+	if err != nil || len(all) != 1 || all[0].Address != "h2:1" {
+		t.Errorf("%+v, %v", all, err)
+	}
+}
+
 // TestLocalNameNode: a NameNode is local if its address is this machine's. Among several, dfs.ha.namenode.id must choose one.
 func TestLocalNameNode(t *testing.T) {
 	for _, c := range []struct{ a, b, id, want string }{

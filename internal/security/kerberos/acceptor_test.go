@@ -127,6 +127,16 @@ func TestAccept_AtTheSkew(t *testing.T) {
 	must(t, err)
 }
 
+// TestAccept_ClockAtTheSkew: the client's clock may be slow by the whole skew, to the microsecond.
+func TestAccept_ClockAtTheSkew(t *testing.T) {
+	k := kerberostest.New(t, "jn/h1")
+	a := acceptor(t, k.Keytab())
+	beforeSending := time.Now().Truncate(time.Microsecond)
+	a.Now = func() time.Time { return beforeSending.Add(5 * time.Minute) }
+	_, _, err := a.Accept(k.Initiate(validTicket).Token)
+	must(t, err)
+}
+
 // TestAccept_Authenticator: the holder of a ticket cannot claim another name or choose a forbidden key. It need not choose a key.
 func TestAccept_Authenticator(t *testing.T) {
 	k := kerberostest.New(t, "jn/h1")
