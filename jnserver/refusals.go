@@ -80,11 +80,25 @@ func (n *Node) recordRefused(c *hadooprpc.Call, method, key string, req any, err
 		problem.text = fmt.Sprintf("the %s call from %s was refused: %s; %s", method, c.RemoteHost(), reason, remedy)
 	}
 	if n.isKnownJournal(jid) {
-		n.writers.recordRefused(jid, health.Refusal{Call: method, Reason: reason, Client: c.RemoteHost()}, problem)
+		refusal := health.Refusal{Call: method, Kind: refusalKind(err), Reason: reason, Client: c.RemoteHost()}
+		if start, ok := req.(*pb.StartLogSegmentRequestProto); ok {
+			refusal.Segment = storage.TxID(start.GetTxid())
+		}
+		n.writers.recordRefused(jid, refusal, problem)
 	} else if fromWriter {
 		n.writers.recordUnknownJournal(jid, c.RemoteHost())
 	}
 	n.cfg.Events(jid, journal.CallRefused{Call: method, Client: c.RemoteHost(), Err: err, Cause: cause})
+}
+
+func refusalKind(err error) health.RefusalKind {
+	switch {
+	case errors.Is(err, journal.ErrWriterBehind):
+		return health.WriterBehind
+	case errors.Is(err, journal.ErrWriterAhead):
+		return health.WriterAhead
+	}
+	return health.OtherRefusal
 }
 
 // reportIfWritingStopped records that the node no longer receives edits, if the failure of req has that effect. After a

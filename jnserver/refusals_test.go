@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/jnserver/health"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journal/journaltest"
 	"gojn/storage/vfs/memfs"
@@ -69,6 +70,23 @@ func TestRefusalCauses(t *testing.T) {
 	}
 	if len(causes) != 3 || causes[0] != causes[1] || causes[1] == causes[2] {
 		t.Errorf("%q", causes)
+	}
+}
+
+// TestRefusalKinds: the health tells a new writer that is behind the journal from one that is ahead, and from any other refusal.
+func TestRefusalKinds(t *testing.T) {
+	n := newNode(t, newConfig(memfs.New(), jt.NoFetch))
+	c := nameNode(t, newClient(t, n), "ns1")
+	_, _, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1), c.edits(c.info(1, -1), 1, 1, 8)
+	_, _, _ = c.finalize(1, 1, 8), c.newEpoch(2, nil), c.finalize(2, 1, 8)
+	for _, start := range []struct {
+		epoch, first uint64
+		want         health.RefusalKind
+	}{{2, 4, health.WriterBehind}, {2, 10, health.WriterAhead}, {1, 9, health.OtherRefusal}} {
+		response := c.start(start.epoch, start.first)
+		if refused := n.Health()[0].Refused; len(refused) == 0 || refused[0].Kind != start.want || uint64(refused[0].Segment) != start.first {
+			t.Errorf("%+v: the response is %s, and the health has %+v", start, response, refused)
+		}
 	}
 }
 

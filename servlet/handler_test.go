@@ -47,11 +47,12 @@ func TestHealth(t *testing.T) {
 				`"writingSince":"1970-01-01T00:00:00.005Z","writerError":""},{"jid":"b","status":"ok","formatted":true,"writing":false,` +
 				`"notWriting":"the next roll begins","writerError":""}],"asked":["x"]}`},
 		"refused": {health.Node{Ready: true, Journals: []health.Journal{{JournalID: "a", Formatted: true, WriterError: "read-only",
-			Faults:  one(fault.RefusedWriter),
-			Refused: []health.Refusal{{Call: "journal", Reason: "r", Client: "10.0.0.1", Count: 2, Last: time.UnixMilli(5).UTC()}}}}}, 503, 200,
+			Faults: one(fault.RefusedWriter),
+			Refused: []health.Refusal{{Call: "journal", Kind: health.OtherRefusal, Reason: "r", Client: "10.0.0.1", Count: 2,
+				Last: time.UnixMilli(5).UTC()}}}}}, 503, 200,
 			`{"status":"degraded","ready":true,"journals":[{"jid":"a","status":"degraded","formatted":true,` +
 				`"faults":[{"kind":"refusedWriter","text":"why"}],"writing":false,` +
-				`"writerError":"read-only","refused":[{"call":"journal","reason":"r","client":"10.0.0.1","count":2,` +
+				`"writerError":"read-only","refused":[{"call":"journal","kind":"other","reason":"r","client":"10.0.0.1","count":2,` +
 				`"last":"1970-01-01T00:00:00.005Z"}]}]}`},
 		"open": {health.Node{Journals: []health.Journal{{JournalID: "a", OpenError: "no permission", Faults: one(fault.NoAccess)}}}, 503, 503,
 			`{"status":"degraded","ready":false,"journals":[{"jid":"a","status":"degraded","formatted":false,` +

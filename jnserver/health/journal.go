@@ -165,12 +165,24 @@ type Space struct {
 // A Refusal summarizes the RPCs from one client that were refused for the same cause. Call is the RPC method, Reason
 // explains the latest refusal, and Client is the client's address without the port.
 type Refusal struct {
-	Call   string    `json:"call"`
-	Reason string    `json:"reason"`
-	Client string    `json:"client"`
-	Count  int64     `json:"count"`
-	Last   time.Time `json:"last"`
+	Call    string       `json:"call"`
+	Kind    RefusalKind  `json:"kind"`              // empty in the response of a node of 2.0
+	Segment storage.TxID `json:"segment,omitempty"` // the first txid of the segment that startLogSegment was to start
+	Reason  string       `json:"reason"`
+	Client  string       `json:"client"`
+	Count   int64        `json:"count"`
+	Last    time.Time    `json:"last"`
 }
+
+// A RefusalKind classifies a Refusal for programs.
+type RefusalKind string
+
+// The kinds of refusals. The first two refuse a NameNode's first segment, because it would not continue the journal.
+const (
+	WriterBehind RefusalKind = "writerBehind"
+	WriterAhead  RefusalKind = "writerAhead"
+	OtherRefusal RefusalKind = "other"
+)
 
 // A DamagedSegment names a segment file in current/ and describes its problem, such as a failed write.
 type DamagedSegment struct {

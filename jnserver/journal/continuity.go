@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"errors"
+
 	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
@@ -11,6 +13,19 @@ import (
 
 // cannotStart begins each of these refusals. Operators search the manual for it.
 const cannotStart = "Can't start a log segment at txid %d: "
+
+// These errors classify the refusals of a new writer for errors.Is. Their texts are not part of the refusal.
+var (
+	ErrWriterBehind = errors.New("the NameNode lacks edits that the journal has")
+	ErrWriterAhead  = errors.New("the NameNode has applied edits that the journal has dropped")
+)
+
+// refuseWriter refuses a new writer's segment. The kind is ErrWriterBehind or ErrWriterAhead.
+func refuseWriter(kind error, format string, args ...any) error {
+	err := javaerr.New(javaerr.IllegalState, format, args...)
+	err.Cause = kind
+	return &refusal{err}
+}
 
 // seeStatus ends a refusal whose remedy depends on the other nodes and NameNodes.
 const seeStatus = ". Run 'journalnode status'"
@@ -42,7 +57,7 @@ func (j *Journal) checkContinues(r RequestInfo, first storage.TxID) error {
 	const lacksEdits = ". The NameNode lacks edits, and would overwrite them" + seeStatus
 	// A wiped node may have no other sign of the edits than the committed txid. A NameNode checks that only if some node has a segment.
 	if committed := j.fence.committedTxID(); !r.HasCommitted && first <= committed && first > 0 {
-		return refuse(javaerr.IllegalState, cannotStart+"txid %d is committed"+lacksEdits, first, committed)
+		return refuseWriter(ErrWriterBehind, cannotStart+"txid %d is committed"+lacksEdits, first, committed)
 	}
 	for _, s := range overwritten(j.dir.Segments(), first, !r.HasCommitted) {
 		switch _, stillHere, err := j.find(s.First); {
@@ -53,14 +68,14 @@ func (j *Journal) checkContinues(r RequestInfo, first storage.TxID) error {
 			return refuse(javaerr.IllegalState, cannotStart+"%s is finalized. This node has another history than the NameNode: "+
 				"run 'journalnode fsck'", first, s.Name)
 		default:
-			return refuse(javaerr.IllegalState, cannotStart+"%s is finalized"+lacksEdits, first, s.Name)
+			return refuseWriter(ErrWriterBehind, cannotStart+"%s is finalized"+lacksEdits, first, s.Name)
 		}
 	}
 	if r.HasCommitted {
 		return nil
 	}
 	if j.recovered.chosen && first <= j.recovered.end { // this node has failed to finalize the segment
-		return refuse(javaerr.IllegalState, cannotStart+"its recovery has ended at txid %d"+lacksEdits, first, j.recovered.end)
+		return refuseWriter(ErrWriterBehind, cannotStart+"its recovery has ended at txid %d"+lacksEdits, first, j.recovered.end)
 	}
 	return j.checkGap(first)
 }
@@ -99,13 +114,13 @@ func (j *Journal) checkGap(first storage.TxID) error {
 		override = ". If the JournalNodes have lost edits that the NameNode has, see 'journalnode allow-gap --help'"
 	)
 	if d, ok := storage.DiscardOf(j.discarded, first-1); ok && end >= d.First {
-		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which a rollback has discarded (txids %s)"+
+		return refuseWriter(ErrWriterAhead, ahead+"the NameNode has applied txid %d, which a rollback has discarded (txids %s)"+
 			seeStatus+override, first, end, first-1, d.Range)
 	}
 	info := j.dir.Info()
 	replaced := j.add.ReplacedUpTo(info.Namespace())
 	if first-1 <= replaced && j.fence.writer > initializationEpoch {
-		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which a format has replaced (txids up to %d). "+
+		return refuseWriter(ErrWriterAhead, ahead+"the NameNode has applied txid %d, which a format has replaced (txids up to %d). "+
 			"Either the NameNode is outdated, or the format was a mistake: see 'journalnode undo-format --help'"+override,
 			first, end, first-1, replaced)
 	}
@@ -113,13 +128,13 @@ func (j *Journal) checkGap(first storage.TxID) error {
 	// the extra transaction from its own directory.
 	skipsOne := first == end+2
 	if skipsOne && !j.recovered.inProgress {
-		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which its recovery has not found"+
+		return refuseWriter(ErrWriterAhead, ahead+"the NameNode has applied txid %d, which its recovery has not found"+
 			seeStatus+override, first, end, first-1)
 	}
 	// A later cTime alone proves nothing, because an upgrade without HA leaves the journal's cTime behind for good.
 	missedRollback := j.electedCTime > info.CTime && j.electedCTime == j.undone.cTime
 	if missedRollback && j.fence.writer > j.undone.promised && !skipsOne {
-		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d with a later cTime than the journal's (%d, not %d). "+
+		return refuseWriter(ErrWriterAhead, ahead+"the NameNode has applied txid %d with a later cTime than the journal's (%d, not %d). "+
 			"Either it has missed the rollback of an upgrade, or the JournalNodes have missed the upgrade or were restored from a snapshot"+
 			override, first, end, first-1, j.electedCTime, info.CTime)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"gojn/internal/base/javaerr"
@@ -205,6 +206,14 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 					return
 				}
 				jt.WantError(t, err, javaerr.IllegalState, refusal)
+				// The commands of 2.0 recognize the two kinds by these words.
+				for kind, words := range map[error]string{
+					journal.ErrWriterAhead: ", and the NameNode has applied ", journal.ErrWriterBehind: ". The NameNode lacks edits",
+				} {
+					if errors.Is(err, kind) != strings.Contains(err.Error(), words) {
+						t.Errorf("the kind and the text disagree on whether %v: %v", kind, err)
+					}
+				}
 				if now := o.j.Snapshot(); now.Writer != before.Writer || !slices.Equal(now.Segments, before.Segments) {
 					t.Errorf("the refused call changed the journal: writer epoch %d, segments %v", now.Writer, now.Segments)
 				}

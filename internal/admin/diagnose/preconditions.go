@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"gojn/internal/admin"
 	"gojn/storage"
@@ -48,6 +47,5 @@ func (d Diagnosis) MayHaveZKFCs() bool { return len(d.NameNodes) != 1 }
 
 // HasRefusedGap reports whether a node has just refused to start a segment at txid first.
 func (d Diagnosis) HasRefusedGap(first storage.TxID) bool {
-	refusal := fmt.Sprintf("Can't start a log segment at txid %d:", first)
-	return slices.ContainsFunc(d.Nodes, func(n Node) bool { return strings.Contains(n.lastRefusedStart().Reason, refusal) })
+	return slices.ContainsFunc(d.Nodes, func(n Node) bool { return n.lastRefusedStart().Segment == first })
 }

@@ -25,10 +25,15 @@ func TestCheckVote(t *testing.T) {
 	})
 }
 
+// TestHasRefusedGap: the txid comes from its field, or from the text of a node of 2.0.
 func TestHasRefusedGap(t *testing.T) {
-	d := Journal(admintest.Parse(`jn1 Health.Refused.0.Call=startLogSegment Health.Refused.0.Last=1m ` +
-		`Health.Refused.0.Reason="Can't start a log segment at txid 170: the log ends at txid 15"`).Journals[0])
-	if !d.HasRefusedGap(170) || d.HasRefusedGap(17) {
-		t.Error("the txid is not compared")
+	for _, refusal := range []string{
+		`Health.Refused.0.Kind=writerAhead Health.Refused.0.Segment=170`,
+		`Health.Refused.0.Reason="Can't start a log segment at txid 170: the log ends at txid 15"`,
+	} {
+		d := Journal(admintest.Parse(`jn1 Health.Refused.0.Call=startLogSegment Health.Refused.0.Last=1m ` + refusal).Journals[0])
+		if !d.HasRefusedGap(170) || d.HasRefusedGap(17) {
+			t.Errorf("%s: the txid is not compared", refusal)
+		}
 	}
 }

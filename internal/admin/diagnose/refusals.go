@@ -2,34 +2,33 @@ package diagnose
 
 import (
 	"regexp"
+	"strconv"
+	"strings"
 	"time"
 
 	"gojn/jnserver/health"
-)
-
-// These expressions match the start of the error with which a node refuses to start a segment. The commands of 1.5
-// match them too, so the texts must not change.
-var (
-	gapRefusal       = regexp.MustCompile(`Can't start a log segment at txid \d+: the log ends at txid \d+, and the NameNode has applied [^.]*`)
-	overwriteRefusal = regexp.MustCompile(`Can't start a log segment at txid \d+: [^.]*\. The NameNode lacks edits`)
+	"gojn/storage"
 )
 
 // findRefusedGap finds a NameNode that could not become active because it is ahead of the journal.
-func findRefusedGap(d Diagnosis) []Finding { return d.findRefusal(gapRefusal, 1) }
+func findRefusedGap(d Diagnosis) []Finding { return d.findRefusal(health.WriterAhead, 1) }
 
 // findRefusedAgain finds a NameNode that was refused more than once because it is behind the journal. After the first such refusal, a
 // restart normally helps.
-func findRefusedAgain(d Diagnosis) []Finding { return d.findRefusal(overwriteRefusal, 2) }
+func findRefusedAgain(d Diagnosis) []Finding { return d.findRefusal(health.WriterBehind, 2) }
 
-// findRefusal finds a node that has refused startLogSegment at least minCount times with an error that matches reason,
+// findRefusal finds a node that has refused startLogSegment at least minCount times with a refusal of this kind,
 // which explains why no NameNode is active. It ignores the refusal if a majority has accepted a writer of that node's
 // promised epoch or later.
-func (d Diagnosis) findRefusal(reason *regexp.Regexp, minCount int64) []Finding {
+func (d Diagnosis) findRefusal(kind health.RefusalKind, minCount int64) []Finding {
 	for _, n := range d.Nodes {
 		accepted := d.Count(func(other Node) bool { return other.Writer >= n.Promised })
 		refusal := n.lastRefusedStart()
-		text := reason.FindString(refusal.Reason)
-		if text != "" && refusal.Count >= minCount && accepted < d.Majority {
+		if refusal.Kind == kind && refusal.Count >= minCount && accepted < d.Majority {
+			text, _, _ := strings.Cut(refusal.Reason, ". ") // The later sentences give advice without regard to the other nodes.
+			if kind == health.WriterBehind {
+				text += ". The NameNode lacks edits"
+			}
 			return Finding{}.describe("%s refused the NameNode at %s on %s: %s",
 				n.Address, refusal.Client, refusal.Last.UTC().Format(time.DateTime+" MST"), text)
 		}
@@ -49,5 +48,28 @@ func (n Node) lastRefusedStart() health.Refusal {
 			last = r
 		}
 	}
+	if last.Kind == "" {
+		return classifyByText(last)
+	}
 	return last
+}
+
+var startRefusal = regexp.MustCompile(`Can't start a log segment at txid (\d+): (.*)`)
+
+// classifyByText adds the kind and the segment to a refusal by a node of 2.0, which reports neither. It is needed as long as a quorum can be
+// upgraded from 2.0.
+func classifyByText(r health.Refusal) health.Refusal {
+	match := startRefusal.FindStringSubmatch(r.Reason)
+	if match == nil {
+		return r
+	}
+	first, _ := strconv.ParseInt(match[1], 10, 64) // A number that is too large matches no segment.
+	r.Segment = storage.TxID(first)
+	switch {
+	case strings.Contains(match[2], ", and the NameNode has applied "):
+		r.Kind = health.WriterAhead
+	case strings.Contains(match[2], ". The NameNode lacks edits"):
+		r.Kind = health.WriterBehind
+	}
+	return r
 }
