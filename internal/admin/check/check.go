@@ -80,6 +80,13 @@ func (s *subject) add(v Verdict, what fault.Fault) {
 	}
 }
 
+// withdraw removes the findings that begin with prefix.
+func (s *subject) withdraw(prefix string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.list = slices.DeleteFunc(s.list, func(f Finding) bool { return strings.HasPrefix(f.Text, prefix) })
+}
+
 // unexaminedf records a warning that something could not be examined. Later calls to okf have no effect.
 func (s *subject) unexaminedf(format string, args ...any) {
 	s.addf(Warning, format, args...)

@@ -13,6 +13,7 @@ import (
 	"gojn/internal/daemon"
 	"gojn/internal/monitor/jmxexporter"
 	"gojn/internal/monitor/jvmonly"
+	"gojn/internal/monitor/log4j"
 )
 
 // checkMonitoring warns about monitoring that would stop working under gojn. It reports the warnings that gojn would
@@ -96,6 +97,10 @@ func (c *checker) checkJavaProperties(s *subject, r *runningNode) (ports []int) 
 		c.compareOutputs(s, r, o)
 	}
 	for _, w := range jvmonly.Warnings(o, m) {
+		// gojn's own properties may have caused a similar warning. This one is better, because it describes the site's present log.
+		if file, _, found := strings.Cut(w, log4j.NotApplied); found {
+			s.withdraw(file + log4j.NotApplied)
+		}
 		s.addf(Warning, "%s", w)
 	}
 	for _, name := range []string{"port", "rmi.port", "local.port"} {

@@ -8,6 +8,7 @@ import (
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
+	"gojn/internal/monitor/log4j"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -51,7 +52,7 @@ func TestMonitoring(t *testing.T) {
 	}
 }
 
-// TestLogAndMetricsFiles: the check warns if a log or metrics file would move or cannot be written. Passing the
+// TestLogAndMetricsFiles: the check warns once if a log or metrics file would move or cannot be written. Passing the
 // suggested options removes the warning about the log.
 func TestLogAndMetricsFiles(t *testing.T) {
 	m, logs := newFakeMachine(t), t.TempDir()
@@ -68,6 +69,10 @@ func TestLogAndMetricsFiles(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	o.Conf.Env = func(string) (string, bool) { return "", false }
+	notApplied := slices.DeleteFunc(runWithProc(t.Context(), o, m.proc), func(f Finding) bool { return !strings.Contains(f.Text, log4j.NotApplied) })
+	if len(notApplied) != 1 || !strings.Contains(notApplied[0].Text, logs+"/jn.log") {
+		t.Errorf("%v, want one warning, which names the Java JournalNode's log", notApplied)
+	}
 	o.Conf.Defines = []hadoopconf.KV{{Key: hadoopconf.MonitoringKey, Value: "true"}}
 	want("start gojn with -Dhadoop.log.dir=" + logs + " -Dhadoop.log.file=jn.log")
 	o.Conf.Defines = append(o.Conf.Defines, hadoopconf.KV{Key: "hadoop.log.dir", Value: logs}, hadoopconf.KV{Key: "hadoop.log.file", Value: "jn.log"})

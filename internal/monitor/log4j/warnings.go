@@ -58,7 +58,7 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	if !m.UsePropertiesFiles {
 		f.warnings = nil // The warnings so far concern a configuration that is not in use.
 		if ignored := f.differences(c, used, builtin, m); len(ignored) > 0 {
-			f.warnf("gojn ignores this file, including its %s: set %s=true to apply the file",
+			f.warnf(NotApplied+", including its %s: set %s=true to apply the file",
 				strings.Join(ignored, ", "), hadoopconf.MonitoringKey)
 		}
 		used = builtinAppenders
@@ -67,6 +67,10 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	f.warnQuotes()
 	return append(markWarnings, f.warnings...)
 }
+
+// NotApplied follows the file's name in the warning that a valid log4j.properties is not applied. The rest of that warning depends on the
+// system properties.
+const NotApplied = "gojn ignores this file"
 
 func ignoredFileWarning(err error) string {
 	return fmt.Sprintf("the log4j configuration file is ignored (%v): "+
