@@ -230,8 +230,7 @@ switches_to_gojn() {
 
 upgrades() {
   local package=(-e "gojn_package=$scratch/0.0.2.deb")
-  # This is what the playbook of 1.5 could leave behind.
-  for host in m2 m3; do on $host inside sh -c "echo HADOOP_CONF_DIR=/etc/hadoop/missing >>/etc/default/$unit"; done
+  on m3 inside sh -c "echo HADOOP_CONF_DIR=/etc/hadoop/missing >>/etc/default/$unit" # an operator's mistake
   on m3 inside systemctl restart $unit 2>/dev/null || true
   # A node stands in for the backup, which would need a target and a checkpoint.
   on m1 inside systemd-run -q --unit gojn-backup /usr/bin/journalnode run \
@@ -245,7 +244,7 @@ upgrades() {
   # shellcheck disable=SC2016 # the host's shell expands it
   expect "and so does the backup" "*0.0.2,*" on m1 inside sh -c '/proc/$(systemctl show -P MainPID gojn-backup)/exe version'
   on m1 inside systemctl stop gojn-backup
-  expect "the settings are still private" 600 on m2 inside stat -c %a /etc/default/$unit
+  expect "the settings are still private" 600 on m3 inside stat -c %a /etc/default/$unit
   is_healthy "after the upgrade"
 }
 

@@ -42,7 +42,7 @@ func (c Client) Health(ctx context.Context) (node health.Node, status int, err e
 	return c.getHealth(ctx, "/health")
 }
 
-// HealthOf is like Health, for a caller that needs only one journal. A node of 1.5 still reports all.
+// HealthOf is like Health, for a caller that needs only one journal.
 func (c Client) HealthOf(ctx context.Context, jid string) (node health.Node, status int, err error) {
 	return c.getHealth(ctx, "/health?jid="+url.QueryEscape(jid))
 }

@@ -79,7 +79,7 @@ examine() {
     [ "$2" = 1 ] || echo "The service has failed, or a switch was interrupted. Run the playbook for this host first, with --limit." >&2
   elif [ "$1" = java ]; then
     answer=$("$bin/journalnode" check --votes 2>&1) || echo "$answer" >&2
-  elif id hdfs >/dev/null 2>&1 && grep -q 'check --config=' "$bin/gojn-switch"; then
+  elif id hdfs >/dev/null 2>&1; then
     answer=$("$bin/gojn-switch" check --config="$HADOOP_CONF_DIR" 2>&1) || failures=$(echo "$answer" | grep '^failed' || echo "$answer")
     echo "$answer" | grep '^warning'
     # A node that is stopped needs no other node, so a new host can be prepared while another is lost.
