@@ -267,7 +267,7 @@ var repairPaths = []struct{ name, message, detail string }{
 	{"stale segment set aside", "log segment set aside", ".stale"},
 	{"empty segment set aside", "log segment set aside", ".empty"},
 	{"half an upgrade undone", "an unfinished upgrade was undone", ""},
-	{"formatted after another node", "the journal was formatted with another node's storage info", ""},
+	{"formatted after another node", "the journal was formatted automatically", ""},
 	{"vote given back", "the journal takes part in failovers and recoveries again", ""},
 	{"promise learned from other nodes", "promised epoch raised", "other JournalNodes"},
 	{"full disk has room again", "enough disk space again", ""},

@@ -139,7 +139,8 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 		}
 		return editlog.Scan{}, &unverifiedError{err}
 	}
-	// A damaged finalized file is not replaced with the copy, so that a repair can still recognize its hard link in previous/.
+	// Leave a corrupt finalized file in place. During an upgrade of HDFS, previous/ contains a hard link to it, and a repair finds that
+	// link by comparing inodes. If the copy replaced the file, the repair would miss the link, and a rollback would bring the damage back.
 	if !r.InProgress && !r.holds(r.found.Scan) {
 		return r.found.Scan, nil
 	}

@@ -174,10 +174,10 @@ func TestAllowVoteOneToThree(t *testing.T) {
 	nodetest.Must(t, writer.StartSegment(1))
 	nodetest.Must(t, writer.Journal(1, 1, 3, 10))
 	second.start()
-	second.log.Await(t, second.done, 1, "the journal was formatted with another node's storage info")
+	second.log.Await(t, second.done, 1, "the journal was formatted automatically")
 	second.log.Await(t, second.done, 1, "the journal does not vote", "remedy=", "start "+third.rpc)
 	third.start()
-	third.log.Await(t, third.done, 1, "the journal was formatted with another node's storage info")
+	third.log.Await(t, third.done, 1, "the journal was formatted automatically")
 	for _, m := range nodes[1:] {
 		m.log.Await(t, m.done, 1, "the journal does not vote", "remedy=", "retained their edits are not a majority")
 		if votes, output := m.acceptsNewEpoch(); votes || !strings.Contains(output, "retained their edits are not a majority") {

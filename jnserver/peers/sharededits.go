@@ -57,8 +57,8 @@ func (p *Peers) findNodeList(j Journal) (nodeList, error) {
 // allNodeLists returns the configured lists of nodes, and the errors for any invalid keys. The key without a suffix
 // comes first. It is omitted if every listed nameservice has its own key, or if a nameservice's key supersedes it.
 func allNodeLists(s hadoopconf.SharedEdits) (list []nodeList, errs []error) {
-	// A suffix with a dot has a meaning only if it belongs to a nameservice that is listed or has NameNodes. Otherwise
-	// it is ignored, as in Java.
+	// Collect the nameservices. A key such as dfs.namenode.shared.edits.dir.ns1 names one by its suffix. A suffix with a dot, such as
+	// ns1.nn1, adds none: as in Java, its key is read only if the configuration lists that nameservice or its NameNodes.
 	names := slices.Concat(s.Nameservices, slices.Collect(maps.Keys(s.NameNodes)))
 	for suffix := range s.BySuffix {
 		if !strings.Contains(suffix, ".") {

@@ -224,10 +224,12 @@ func (s StoppedNode) MayLackEdits(last storage.TxID) bool {
 	return s.WentBack || s.Lost || s.Dropped || s.TailUnrepairable || s.Committed > last || len(s.Segments) == 0
 }
 
-// epochToPromise returns the epoch that a non-voting node must promise, which is the highest credible one known. If the
-// node's writer epoch or the epoch of a recovery record exceeds its promise, that epoch may be corrupt, and promising
-// it would make the node reject the active writer. Those epochs are considered only if the promise is missing or
-// unreadable, or if there can be no writer.
+// epochToPromise returns the last promised epoch that a repair writes for a node that does not vote. The result must be high enough to
+// keep fenced NameNodes out, so it is the highest epoch that this node or a responding peer is known to have promised.
+//
+// It must not be too high either, or the node would reject the active NameNode. A corrupt file could hold any number, so the node's writer
+// epoch and the epochs of its accepted recoveries count only if its own promise is missing or unreadable, or if the other nodes are too few
+// for a NameNode to be active.
 func (s StoppedNode) epochToPromise(wiped bool) storage.Epoch {
 	known := []storage.Epoch{s.ForgotAt}
 	if wiped { // if all nodes had promised 0, they would mistake the cluster for a new one and vote

@@ -61,7 +61,8 @@ func (s *Syncer) tryFormat(ctx context.Context, ref peers.Journal, log *slog.Log
 	if err := s.cfg.Node.FormatLikePeer(ref.ID, ref.Nameservice, found.info); err != nil {
 		return false, err
 	}
-	log.Info("the journal was formatted with another node's storage info", "peer", found.peer, "namespace", found.info)
+	log.Info("the journal was formatted automatically, because this node lacked it and another node has it; "+
+		"it has that node's namespace and no edits yet", "peer", found.peer, "namespace", found.info)
 	// Adopt the peers' promised epoch immediately, so that the new journal shows that a NameNode has been active.
 	// Otherwise, several new nodes that cannot reach an old node would conclude from each other's responses that the
 	// journal has never been written.

@@ -37,7 +37,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	}
 	_, sharedHistory, err := compareSources(ctx, p.localSource(), witnesses...)
 	if err == nil && !sharedHistory {
-		err = errors.New("none of its finalized edits is also on another node or in a --from path")
+		err = errors.New("its edits cannot be compared, because no other node and no --from path has a finalized txid in common with it")
 	}
 	switch {
 	case err == nil:

@@ -55,7 +55,9 @@ func (a adviser) isOutranked(n diagnose.Node) bool {
 	return n.Votes && n.Writer == 0 && n.Segment > 0 && a.Count(hasShorterCopy) > 0
 }
 
-// forRefusedGap asks about a NameNode that is ahead of the journal, as soon as enough nodes could accept that NameNode.
+// forRefusedGap advises on a NameNode that the nodes have refused because it has applied edits that the journal lacks. It asks the operator
+// whether that NameNode or the journal is right. If too few nodes are healthy for any NameNode to become active, it advises their repair
+// first. It advises nothing if the nodes may have lost the last edits, because that finding has its own advice.
 func (a adviser) forRefusedGap() Advice {
 	if a.Has(diagnose.MayLackEdits) {
 		return Advice{}

@@ -127,7 +127,8 @@ func newFilter(c *config) (f filter) {
 	}
 	compile := func(key, pattern string) *regexp2.Regexp {
 		if !c.chargePattern(pattern) {
-			c.fail(key, errors.New("the filters have too many patterns"))
+			c.fail(key, fmt.Errorf("the include and exclude patterns of this file exceed gojn's limit of %d KiB in all, where each pattern "+
+				"counts %d bytes more than its length: shorten or remove some", maxPatternBytes>>10, patternOverhead))
 			return nil
 		}
 		expression := pattern
