@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"gojn/hadooprpc"
@@ -333,7 +332,7 @@ func TestSecureRPCWithoutAuthorization(t *testing.T) {
 			client, err := r.dial(n, c)
 			nodetest.Must(t, err)
 			// The request is valid for few methods, so a client that is not refused changes nothing.
-			err = client.Call(method, &pb.IsFormattedRequestProto{Jid: &pb.JournalIdProto{Identifier: proto.String("other")}}, new(emptypb.Empty))
+			err = client.Call(method, &pb.IsFormattedRequestProto{Jid: &pb.JournalIdProto{Identifier: new("other")}}, new(emptypb.Empty))
 			refusal := "may not call " + method + ": .*use a ticket of one of these: the user jn, nn/h2@EXAMPLE.COM"
 			isRefused := regexp.MustCompile(refusal).MatchString(fmt.Sprint(err))
 			if isStranger := c.name != "nn/h2" && c.name != "jn/h9"; isRefused != (isStranger && !slices.Contains(open, method)) {

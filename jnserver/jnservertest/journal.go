@@ -70,8 +70,8 @@ func CopyFixture(t testing.TB, fsys vfs.FS, release, dir string) {
 		if err != nil {
 			return err
 		}
-		if strings.HasSuffix(name, ".gz") {
-			name = strings.TrimSuffix(name, ".gz")
+		if unpacked, ok := strings.CutSuffix(name, ".gz"); ok {
+			name = unpacked
 			r, err := gzip.NewReader(bytes.NewReader(data))
 			if err != nil {
 				return err

@@ -21,8 +21,8 @@ import (
 func parseStoppedNode(t *testing.T, words string) StoppedNode {
 	bad := errors.New("bad")
 	s := StoppedNode{Nodes: 3, Identified: true, Tail: Tail{First: 11},
-		Contents: storage.Contents{Promised: 4, HasPromise: true, Writer: 3, Committed: 12,
-			Segments: []storage.Segment{{First: 1, Last: 10}, {First: 11, Last: storage.InvalidTxID, InProgress: true, Name: "open"}}}}
+		Promised: 4, HasPromise: true, Writer: 3, Committed: 12,
+		Segments: []storage.Segment{{First: 1, Last: 10}, {First: 11, Last: storage.InvalidTxID, InProgress: true, Name: "open"}}}
 	record := func(r storage.PaxosRecord, err error) {
 		s.Records = append(s.Records, storage.RecordFile{PaxosRecord: r, Err: err})
 	}

@@ -100,8 +100,8 @@ func (d *Disk) Fixture(release string) *Disk {
 			return err
 		}
 		name, _ := filepath.Rel(top, p)
-		if strings.HasSuffix(name, ".gz") {
-			name = strings.TrimSuffix(name, ".gz")
+		if unpacked, ok := strings.CutSuffix(name, ".gz"); ok {
+			name = unpacked
 			data = gunzip(d.t, data)
 		}
 		d.Put("current/"+name, string(data))

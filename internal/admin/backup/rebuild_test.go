@@ -352,9 +352,9 @@ func TestRebuildChoosesSegments(t *testing.T) {
 	w.setCluster(0, ".1.").wantSave("ok")
 	w.setCluster(0, ".1. .2. .3. .").unlocked()
 	segment := func(number int, first, last, contiguousFrom storage.TxID) *oldEntry {
-		return &oldEntry{Entry: Entry{Number: number, Range: txids(first, last), ContiguousFrom: contiguousFrom}}
+		return &oldEntry{Number: number, Range: txids(first, last), ContiguousFrom: contiguousFrom}
 	}
-	image := &oldEntry{Entry: Entry{Number: 1, Range: txids(3, 3), Origin: new(Origin)}}
+	image := &oldEntry{Number: 1, Range: txids(3, 3), Origin: new(Origin)}
 	for _, c := range []struct {
 		from int
 		old  []*oldEntry
@@ -381,7 +381,7 @@ func TestRebuildDropsOnlyReplaceableImages(t *testing.T) {
 	w := newFixture(t).setCluster(3, ".1.").unlocked()
 	for txid, wantLoss := range map[storage.TxID]bool{3: false, 0: true} {
 		r := w.rebuildFrom(1)
-		r.old = []*oldEntry{{Entry: Entry{Range: txids(txid, txid), Origin: new(Origin)}}}
+		r.old = []*oldEntry{{Range: txids(txid, txid), Origin: new(Origin)}}
 		if _, err := r.chooseImages(t.Context(), 1); errors.As(err, new(lossError)) != wantLoss {
 			t.Errorf("image %d: %v", txid, err)
 		}

@@ -61,11 +61,11 @@ func (e *Error) JavaClass() string { return string(e.Class) }
 
 // ClassOf returns the first Java class found in err's chain, or IOException if there is none.
 func ClassOf(err error) Class {
-	var j interface {
+	type withClass interface {
 		error
 		JavaClass() string
 	}
-	if errors.As(err, &j) {
+	if j, ok := errors.AsType[withClass](err); ok {
 		return Class(j.JavaClass())
 	}
 	return IOException
