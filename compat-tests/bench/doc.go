@@ -9,7 +9,7 @@
 //   - client.go makes calls through Hadoop's own client, some of them on the files from fixture.go.
 //   - workload.go defines the writes that both clients time on one node.
 //   - namenode.go times mkdirs on real NameNodes.
-//   - failover.go times how long HDFS is down while a NameNode takes over.
+//   - failover.go times how long HDFS is down while a NameNode takes over. realwriter.go does so after a real NameNode's edits.
 //   - deadmaster.go times how long a client waits when the active NameNode's machine dies.
 //   - processes.go measures startup time and memory.
 //   - idle.go measures idle nodes, whose connections are counted by connections.go.

@@ -23,8 +23,8 @@ var busyDirectory = "/warehouse/tablespace/managed/" + strings.Repeat("x", 119)
 
 // failoverScenarios returns the scenarios that time how long HDFS is down while a standby NameNode takes over an open segment.
 //
-// A stand-in plays the active NameNode, because a real one would need more than a minute for each large segment. Its operations change
-// permissions, so that the standby's heap does not grow.
+// In most of them a stand-in plays the active NameNode, because a real one needs more than a minute for each large segment. The operations
+// change permissions, so that the standby's heap does not grow.
 func failoverScenarios(s scale) (list []scenario) {
 	for _, tails := range []bool{true, false} {
 		clusters := map[*side]*failoverCluster{}
@@ -35,7 +35,7 @@ func failoverScenarios(s scale) (list []scenario) {
 					sc.rounds, sc.warmupRounds = min(3, s.processRounds), 0
 				}
 				sc.name = fmt.Sprintf("%s failover, %s open, %s", map[bool]string{true: "planned", false: "unplanned"}[planned],
-					bytesText(size), map[bool]string{true: "tailed", false: "not tailed"}[tails])
+					bytesText(size), tailedText(tails))
 				sc.round = func(ctx context.Context, b *bench, on *side) (_ values, err error) {
 					if clusters[on] == nil {
 						if clusters[on], err = b.startFailoverCluster(ctx, on.kind, tails); err != nil {
@@ -52,8 +52,40 @@ func failoverScenarios(s scale) (list []scenario) {
 				c.stop()
 			}
 		}
+		list = append(list, realWriterScenario(s, tails))
 	}
 	return list
+}
+
+func tailedText(tails bool) string {
+	if tails {
+		return "tailed"
+	}
+	return "not tailed"
+}
+
+// newFailoverPair configures a cluster whose NameNodes neither roll nor checkpoint, and whose nodes each have their own disk. Its
+// directories have the given name.
+func (b *bench) newFailoverPair(name string, kind hadoop.Kind, tails bool) (*hadoop.Cluster, error) {
+	// The period is Hadoop's default, or what its guide recommends for tailing.
+	keys := hadoop.Properties{"dfs.ha.log-roll.period": "-1", "dfs.ha.standby.checkpoints": "false", "dfs.ha.tail-edits.period": "60",
+		"dfs.namenode.checkpoint.txns": "100000000"}
+	if tails {
+		keys["dfs.ha.tail-edits.in-progress"], keys["dfs.ha.tail-edits.period"] = "true", "0ms"
+		keys["dfs.ha.tail-edits.period.backoff-max"] = "100ms"
+	}
+	pair, err := newHACluster(filepath.Join(b.disks[0], name), b.site.Install, kind, b.binary, keys)
+	if err != nil {
+		return nil, err
+	}
+	for i, j := range pair.Journals {
+		j.Edits = filepath.Join(b.disks[i], name, "edits")
+		if err := j.Configure(keys); err != nil {
+			pair.Close()
+			return nil, err
+		}
+	}
+	return pair, nil
 }
 
 // A failoverCluster has three JournalNodes, a real NameNode that is a standby between the rounds, and the stand-in.
@@ -65,23 +97,13 @@ type failoverCluster struct {
 }
 
 func (b *bench) startFailoverCluster(ctx context.Context, kind hadoop.Kind, tails bool) (*failoverCluster, error) {
-	// The period is Hadoop's default, or what its guide recommends for tailing.
-	keys := hadoop.Properties{"dfs.ha.log-roll.period": "-1", "dfs.ha.standby.checkpoints": "false", "dfs.ha.tail-edits.period": "60"}
-	if tails {
-		keys["dfs.ha.tail-edits.in-progress"], keys["dfs.ha.tail-edits.period"] = "true", "0ms"
-		keys["dfs.ha.tail-edits.period.backoff-max"] = "100ms"
-	}
-	pair, err := newHACluster(filepath.Join(b.disks[0], fmt.Sprint("failover-", tails)), b.site.Install, kind, b.binary, keys)
+	pair, err := b.newFailoverPair(fmt.Sprintf("failover-%t-%s", tails, kind), kind, tails)
 	if err != nil {
 		return nil, err
 	}
 	c := &failoverCluster{Cluster: pair, tails: tails, stop: sync.OnceFunc(pair.Close)}
 	b.cleanups = append(b.cleanups, func() error { c.stop(); return nil })
-	for i, j := range pair.Journals {
-		j.Edits = filepath.Join(b.disks[i], fmt.Sprintf("failover-%t-%s", tails, kind))
-		if err := j.Configure(keys); err != nil {
-			return nil, err
-		}
+	for _, j := range pair.Journals {
 		c.standIn.Nodes = append(c.standIn.Nodes, j.RPC)
 	}
 	n := pair.NameNodes[0]
@@ -145,13 +167,23 @@ func (c *failoverCluster) failOver(ctx context.Context, size int64, planned bool
 	if err := errors.Join(err, pause(ctx, pauseAfterRoll)); err != nil {
 		return nil, err
 	}
+	v, err := timeFailover(ctx, c.Cluster, n, size, func() (int64, error) {
+		if !planned {
+			return last, nil
+		}
+		end := last + 1
+		return end, errors.Join(c.standIn.Write(ctx, end, frame.Encode(wire.OpEndLogSegment, end, nil)), c.standIn.Finalize(ctx, end))
+	})
+	return v, errors.Join(err, n.TransitionTo(ctx, "Standby"))
+}
+
+// timeFailover times stopWriter, which returns the old writer's last txid, and then n's takeover up to its first edit. The open segment
+// has the given size.
+func timeFailover(ctx context.Context, c *hadoop.Cluster, n *hadoop.NameNode, size int64, stopWriter func() (int64, error)) (values, error) {
 	logged := len(n.FullLog())
 	readBefore, readErr := nodes(c.Journals).bytesRead()
 	from := time.Now()
-	if planned {
-		last++
-		err = errors.Join(c.standIn.Write(ctx, last, frame.Encode(wire.OpEndLogSegment, last, nil)), c.standIn.Finalize(ctx, last))
-	}
+	last, err := stopWriter()
 	err = errors.Join(readErr, err, n.TransitionTo(ctx, "Active"), n.Mkdirs(ctx, fmt.Sprint("/after-", last)))
 	took := time.Since(from)
 	readAfter, readErr := nodes(c.Journals).bytesRead()
@@ -164,7 +196,7 @@ func (c *failoverCluster) failOver(ctx context.Context, size int64, planned bool
 	replaying, replayErr := hadoop.TimeBetween(log, "Catching up to latest edits", "Will take over writing edit logs")
 	v := values{downtime: micros(took) / 1000, recovery: micros(recovering) / 1000, replay: micros(replaying) / 1000,
 		reads: float64(readAfter-readBefore) / float64(3*size)}
-	return v, errors.Join(recoveryErr, replayErr, n.TransitionTo(ctx, "Standby"))
+	return v, errors.Join(recoveryErr, replayErr)
 }
 
 // bytesRead returns how many bytes the nodes have read from files and sockets.

@@ -16,6 +16,8 @@ import (
 // nameNodePrefix is the name prefix of the scenarios that use NameNodes.
 const nameNodePrefix = "NameNode, "
 
+const clientProtocol = "org.apache.hadoop.hdfs.protocol.ClientProtocol"
+
 // maxNameNodeClients is the maximum number of concurrent clients. It is high enough that the NameNode syncs many
 // operations together.
 const maxNameNodeClients = 32
@@ -157,7 +159,7 @@ func (b *bench) makeDirectories(ctx context.Context, s *side, clients, calls int
 	}
 	callers := make([]*caller, clients)
 	for i := range callers {
-		callers[i], err = dialCaller(ctx, s.haCluster.NameNodes[0].RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", me.Username)
+		callers[i], err = dialCaller(ctx, s.haCluster.NameNodes[0].RPC, clientProtocol, me.Username)
 		if err != nil {
 			return t, 0, err
 		}
