@@ -99,7 +99,7 @@ func (d *Dir) format(f formatting, hasCurrent bool) error {
 	}
 	why := OnCall("format")
 	if !f.mayVote {
-		why = OnProof("the journal is empty and is being formatted with another node's storage info")
+		why = OnProof("the journal is empty, and is being formatted with the namespace of another node")
 	}
 	if err := d.removeInRoot(why, FormattedTmpName); err != nil {
 		return err

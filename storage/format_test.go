@@ -247,7 +247,7 @@ func TestOnlyANewNodeFormatsItself(t *testing.T) {
 		d.disk.Remove(name)
 	}
 	st.Must(t, d.FormatLikePeer(st.FixtureInfo))
-	if len(log) != 1 || !strings.Contains(log[0].Reason, "another node's storage info") {
+	if len(log) != 1 || !strings.Contains(log[0].Reason, "the namespace of another node") {
 		t.Errorf("the log has %+v", log)
 	}
 }

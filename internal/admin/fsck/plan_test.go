@@ -497,7 +497,7 @@ func TestPlan_Version(t *testing.T) {
 		"nobody answers":              {own: lost, others: "down, down", says: "no other node responds"},
 		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "VERSION file for this journal: b: "},
 		"the others disagree":         {own: lost, others: "ns=5, 1-5", says: "the other nodes have different namespaces"},
-		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "has a finalized txid in common"},
+		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "shares no finalized operation"},
 		"other edits":                 {own: lost, others: "1-5~2, 1-5~2", says: "conflicts with"},
 	})
 }

@@ -37,7 +37,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	}
 	_, sharedHistory, err := compareSources(ctx, p.localSource(), witnesses...)
 	if err == nil && !sharedHistory {
-		err = errors.New("its edits cannot be compared, because no other node and no --from path has a finalized txid in common with it")
+		err = errors.New("its edits cannot be compared, because it shares no finalized operation with another node or a --from path")
 	}
 	switch {
 	case err == nil:
