@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"strings"
 )
 
 // A Node describes a file or directory as a NameNode reports it.
@@ -61,9 +62,10 @@ func CheckNamespace(l *History, ns Namespace) (Found, []string) {
 // checkObject counts o in found and returns "" if o is in one of its possible states. Otherwise it describes the
 // problem.
 func checkObject(o *Object, all map[string]Node, ns Namespace, found *Found) string {
-	var why string
+	var reasons []string
 	for i, s := range o.States {
-		if why = mismatch(o, s, i, all, ns, found); why == "" {
+		why := mismatch(o, s, i, all, ns, found)
+		if why == "" {
 			if len(o.States) == 1 {
 				found.Objects++
 			} else {
@@ -71,8 +73,9 @@ func checkObject(o *Object, all map[string]Node, ns Namespace, found *Found) str
 			}
 			return ""
 		}
+		reasons = append(reasons, why)
 	}
-	return fmt.Sprintf("%+v: %s", o.States, why)
+	return fmt.Sprintf("%+v: %s", o.States, strings.Join(reasons, "; "))
 }
 
 // mismatch returns the reason why o is not in s, its i'th state, or "" if it is in that state.

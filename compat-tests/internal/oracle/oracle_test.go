@@ -339,6 +339,17 @@ func TestCheckNamespace_SeesLoss(t *testing.T) {
 	}
 }
 
+// TestCheckNamespace_NamesEachState: for an unknown outcome, the problem says why each possible state does not fit.
+func TestCheckNamespace_NamesEachState(t *testing.T) {
+	var l oracle.History
+	l.Add(&oracle.Object{Content: []byte("abc"), States: []oracle.State{{Path: "/f", Mode: 0o644}, {Path: "/g", Mode: 0o644}}})
+	_, problems := oracle.CheckNamespace(&l, view{map[string]oracle.Node{"/f": {Mode: 0o644, Size: 3}}, map[string]string{"/f": "abd"}})
+	const want = "/f: other bytes than written; /f exists"
+	if len(problems) != 1 || !strings.HasSuffix(problems[0], want) {
+		t.Errorf("CheckNamespace: %q, want one problem that ends with %q", problems, want)
+	}
+}
+
 const viewerXML = `<?xml version="1.0" encoding="UTF-8"?>
 <EDITS><EDITS_VERSION>-67</EDITS_VERSION>
 <RECORD><OPCODE>OP_MKDIR</OPCODE><DATA><TXID>1</TXID><LENGTH>0</LENGTH><PATH>/d</PATH></DATA></RECORD>

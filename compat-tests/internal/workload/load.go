@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -188,7 +189,7 @@ func (w *worker) mkdir(client *hdfs.Client) error {
 }
 
 func (w *worker) rename(client *hdfs.Client) error {
-	o, before := w.take()
+	o, before := w.take(w.random.IntN(len(w.known)))
 	after := before
 	after.Path = w.path("moved")
 	o.States = append(o.States, after)
@@ -201,7 +202,7 @@ func (w *worker) rename(client *hdfs.Client) error {
 }
 
 func (w *worker) chmod(client *hdfs.Client) error {
-	o, before := w.take()
+	o, before := w.take(w.random.IntN(len(w.known)))
 	after := before
 	for after.Mode == before.Mode { // 3.x does not log a chmod that changes nothing
 		after.Mode = os.FileMode(w.random.IntN(0o1000)) | 0o400
@@ -217,8 +218,14 @@ func (w *worker) chmod(client *hdfs.Client) error {
 	return nil
 }
 
+// remove deletes a directory, never a file. A NameNode with asynchronous edit logging has a file's blocks deleted before
+// the edit is written. If it then loses its quorum, the file remains without its blocks, whatever the JournalNodes do.
 func (w *worker) remove(client *hdfs.Client) error {
-	o, before := w.take()
+	i := slices.IndexFunc(w.known, func(o *oracle.Object) bool { return o.Dir })
+	if i < 0 {
+		return w.mkdir(client)
+	}
+	o, before := w.take(i)
 	after := oracle.State{Path: before.Path, Gone: true}
 	o.States = append(o.States, after)
 	if err := client.Remove(before.Path); err != nil {
@@ -228,10 +235,9 @@ func (w *worker) remove(client *hdfs.Client) error {
 	return nil
 }
 
-// take removes a random object from w.known. The caller puts it back if the operation is acknowledged and the object
+// take removes the i'th object from w.known. The caller puts it back if the operation is acknowledged and the object
 // still exists.
-func (w *worker) take() (*oracle.Object, oracle.State) {
-	i := w.random.IntN(len(w.known))
+func (w *worker) take(i int) (*oracle.Object, oracle.State) {
 	o := w.known[i]
 	w.known[i] = w.known[len(w.known)-1]
 	w.known = w.known[:len(w.known)-1]
