@@ -60,6 +60,8 @@ func TestSecure_WaivedFailover(t *testing.T) {
 			written = append(written, dir)
 		}
 		takeOver(active, "/a")
+		// The stranger asks for the first segment, so no failover may recover it: that would open it to any address.
+		must(cluster.DFSAdmin(p.Ctx, "-rollEdits"))(t)
 		for _, n := range nodes[:2] { // The node knows the second address only from a download with a ticket.
 			p.Await(n.Name+" has the first segment", func() bool { return p.Get(n, isolated.SegmentURLPath(1), p.NameNode).Status == http.StatusOK })
 		}
