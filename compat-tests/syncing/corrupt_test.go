@@ -29,8 +29,8 @@ func TestSync_DamagedSegments(t *testing.T) {
 		names := s.AwaitGapsFilled(hurt)
 		s.Halt() // The node still knows the committed txid.
 		plain, disputed := names[1], names[2]
-		s.Corrupt(hurt, names[1:3])
 		replaceLastOperation(s, hurt, disputed)
+		s.Corrupt(hurt, names[1:3])
 		files := make(map[string][]byte)
 		for _, name := range names[1:3] {
 			files[name] = must(os.ReadFile(filepath.Join(hurt.Current(hadoop.JournalID), name)))(t)
@@ -94,7 +94,7 @@ func TestSync_DamagedSegments(t *testing.T) {
 // replaceLastOperation replaces the last operation of a segment with a different one that has a valid checksum.
 func replaceLastOperation(s *scenarios.SyncCluster, n *hadoop.JournalNode, name string) {
 	s.T.Helper()
-	for _, segment := range must(oracle.ReadJournal(s.Nodes[0].Current(hadoop.JournalID)))(s.T) {
+	for _, segment := range must(oracle.ReadJournal(n.Current(hadoop.JournalID)))(s.T) {
 		if segment.Name != name {
 			continue
 		}
