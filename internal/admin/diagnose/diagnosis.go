@@ -171,7 +171,7 @@ func (d Diagnosis) writerIsGone() bool {
 			return false
 		}
 	}
-	return d.LastCall == nil || slices.ContainsFunc(d.NameNodes, func(n admin.NameNode) bool { return n.IsAt(d.LastCall.Client) })
+	return d.LastCall == nil || slices.ContainsFunc(d.NameNodes, d.CalledLast)
 }
 
 // mostReport reports whether match returns true for more than half of the nodes that have reported the journal in

@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/admin"
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -61,15 +62,23 @@ func (d Diagnosis) fencingNote() string {
 	return ""
 }
 
-// NextActive returns the standby that its ZKFC may be about to activate, while no NameNode is seen to be active.
+// HasMajorityForFailover reports whether enough nodes would serve a NameNode with a new epoch.
+func (d Diagnosis) HasMajorityForFailover() bool {
+	return d.Count(func(n Node) bool { return n.isReady() || n.WorstFault().Kind == fault.PromisedMore }) >= d.Majority
+}
+
+// NextActive returns the standby that its ZKFC may be about to activate, while no NameNode is seen to be active. A NameNode still
+// calls itself a standby while it takes an epoch and recovers the last segment.
 func (d Diagnosis) NextActive() (_ admin.NameNode, found bool) {
 	const takeover = time.Minute
 	silence, known := d.sinceLastCall()
-	isWriting := len(d.NameNodesIn(admin.NameNodeActive)) > 0 || (known && silence < time.Second) // A firewall may hide the writer.
-	if isWriting || d.Has(DeadActive) || d.EndangersEdits() || lacksMajority(d) {
+	standbys := d.NameNodesIn(admin.NameNodeStandby)
+	callers := slices.DeleteFunc(slices.Clone(standbys), func(n admin.NameNode) bool { return !d.CalledLast(n) })
+	hiddenWriter := known && silence < time.Second && len(callers) == 0 // A firewall may hide it.
+	if d.SeesActive() || hiddenWriter || d.Has(DeadActive) || d.EndangersEdits() || !d.HasMajorityForFailover() {
 		return admin.NameNode{}, false
 	}
-	for _, n := range d.NameNodesIn(admin.NameNodeStandby) {
+	for _, n := range append(callers, standbys...) {
 		wait := n.Fencing.Session + n.Fencing.Takes
 		isRecent := silence < n.Tailer.Period+wait+takeover // An idle NameNode was silent before it died.
 		if wait > 0 && !n.Fencing.Fails && n.ZKFC != admin.ZKFCRefuses && isRecent {
@@ -86,6 +95,11 @@ func (d Diagnosis) failoverNote() string {
 	}
 	return fmt.Sprintf("a failover may be under way: the ZKFC of NameNode %s needs about %.0f seconds if a machine is dead. "+
 		"Run this command again before you intervene", n.Name(), (n.Fencing.Session + n.Fencing.Takes).Seconds())
+}
+
+// CalledLast reports whether the latest call of a writer came from n's host.
+func (d Diagnosis) CalledLast(n admin.NameNode) bool {
+	return d.LastCall != nil && n.IsAt(d.LastCall.Client)
 }
 
 // sinceLastCall returns the time since a writer last called a node, or 0 if that is unknown. It ignores the nodes that are

@@ -50,11 +50,10 @@ func (d Diagnosis) WithOtherLists() []admin.NameNode {
 // withFormerAddresses returns the NameNodes that have a FormerList, with that list as their OwnList, and the active one first. A NameNode
 // that shares no address with the site files may use another network instead, unless the writer's calls come from a known address.
 func (d Diagnosis) withFormerAddresses() (found []admin.NameNode) {
-	isCaller := func(n admin.NameNode) bool { return d.LastCall != nil && n.IsAt(d.LastCall.Client) }
 	for _, n := range slices.Concat(d.NameNodesIn(admin.NameNodeActive), d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver)) {
 		// The name of a lost host may have been given an unused address, which is no reason for a failover.
 		hasMoved := func(node Node) bool { return node.Reachable && slices.Contains(n.FormerList.Moved, node.Peer) }
-		if n.FormerList != nil && d.Count(hasMoved) > 0 && (len(n.FormerList.Shared) > 0 || slices.ContainsFunc(d.NameNodes, isCaller)) {
+		if n.FormerList != nil && d.Count(hasMoved) > 0 && (len(n.FormerList.Shared) > 0 || slices.ContainsFunc(d.NameNodes, d.CalledLast)) {
 			n.OwnList = n.FormerList
 			found = append(found, n)
 		}

@@ -8,7 +8,6 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
-	"gojn/internal/fault"
 	"gojn/jnserver/quorum"
 )
 
@@ -29,8 +28,7 @@ func (a adviser) roll() Advice {
 	}
 	if err := a.CheckRoll(); err != nil {
 		if next, found := a.NextActive(); found { // The writer may have died in the middle of a batch.
-			wait := run("", Step{Command: "journalnode status", Note: "run this again after NameNode " + next.Name() + " has taken over"})
-			return Advice{Next: append(a.checkSilentHosts().Next, wait.Next...)}
+			return a.waitForFailover(next)
 		}
 		return ask(RestartNameNode, "A node needs an edit log roll, but %v. Is a NameNode saving its namespace or becoming active? "+
 			"If so, wait for it.", err)
@@ -53,6 +51,11 @@ func (a adviser) roll() Advice {
 		return ask(StatusCommand, "A node needs an edit log roll. Which nameservice writes to %s?", a.Journal)
 	}
 	return run("", Step{Command: "hdfs dfsadmin -rollEdits"})
+}
+
+func (a adviser) waitForFailover(next admin.NameNode) Advice {
+	wait := run("", Step{Command: "journalnode status", Note: "run this again after NameNode " + next.Name() + " has taken over"})
+	return Advice{Next: append(a.checkSilentHosts().Next, wait.Next...)}
 }
 
 // saveNamespace returns the steps that make NameNode n write an fsimage. The steps leave safe mode only if they entered
@@ -165,9 +168,8 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 }
 
 func (a adviser) canFailOver() bool {
-	ready := a.Ready() + len(a.nodesWithWorstFault(fault.PromisedMore))
 	standbyHasOtherList := len(admin.InState(a.WithOtherLists(), admin.NameNodeStandby)) > 0
-	return ready >= a.Majority && !standbyHasOtherList && !a.NoneActive() && !a.Has(diagnose.NoStandby, diagnose.MayLackEdits)
+	return a.HasMajorityForFailover() && !standbyHasOtherList && !a.NoneActive() && !a.Has(diagnose.NoStandby, diagnose.MayLackEdits)
 }
 
 // failOverFor returns the step that fails over to get an effect, or a question if no standby is ready. It requires canFailOver.

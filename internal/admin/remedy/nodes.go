@@ -79,6 +79,9 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 	case fault.FileWaits, fault.FileRejected, fault.EpochAddedManually, fault.UnderRepair, fault.Wiped:
 		return a.forNoVote(n)
 	case fault.PromisedMore:
+		if next, found := a.NextActive(); found && a.CalledLast(next) { // The node has given its promise to that NameNode.
+			return a.waitForFailover(next)
+		}
 		return a.failOver(n)
 	case fault.OpenSegmentCut, fault.OpenDamaged:
 		if a.Dependable() < a.Majority { // Otherwise the next roll or recovery replaces the segment.
